@@ -1,5 +1,8 @@
-//! Tests for conveniences that users expect from other linters, such as `completions`,
-//! `explain CODE` and suggestions for misspelled names.
+//! Tests for command-line conveniences: shell completions, `explain` for a finding code or a stack,
+//! suggestions for misspelled names, and output that scripts consume.
+//!
+//! `Example::with_backend_file()` has one stack, `a@prod`: the directory `a` with the backend file
+//! `prod.tfbackend`, which sets a `key` but no `bucket`. Each further backend file adds a stack.
 
 use std::process::Command;
 
@@ -11,10 +14,12 @@ use crate::cli::{json, run, run_in_repository};
 
 #[cfg(unix)]
 #[test]
-fn bash_completes_commands_and_codes() {
+fn bash_completion_suggests_commands_formats_and_finding_codes() {
     let script = run_in_repository(&["completions", "bash"]).out;
     let directory = Example::empty();
     directory.write("completions.bash", script);
+    // Simulates pressing Tab after `gantrycd-ls WORDS`, by calling the function that the script
+    // registers with Bash. Returns the suggestions.
     let complete = |words: &str| {
         let script = formatdoc! {r#"
             source completions.bash
@@ -32,23 +37,24 @@ fn bash_completes_commands_and_codes() {
     assert_eq!(complete("aff"), "affected\n");
     assert_eq!(complete("check --format gitl"), "gitlab\n");
     assert_eq!(complete("check --only breaks"), "breaks-reader\n");
+    // For the other shells, only check that the script mentions one of our commands.
     for shell in ["zsh", "fish", "powershell", "elvish"] {
-        assert!(
-            run_in_repository(&["completions", shell])
-                .out
-                .contains("import-state")
-        );
+        let script = run_in_repository(&["completions", shell]).out;
+        assert!(script.contains("import-state"));
     }
+    // An unsupported shell is a usage error.
     assert_eq!(run_in_repository(&["completions", "csh"]).code, Some(2));
 }
 
 /// A recipe is a section of the manual that a finding's help text can refer to by name.
 #[test]
-fn explain_prints_a_manual_recipe_unless_a_stack_has_the_same_name() {
+fn explain_prints_a_manual_page_unless_a_stack_has_the_same_name() {
     let workspace = Example::empty();
     let explain = |name| json(&run(workspace.root(), &["explain", name, "--format=json"]));
+    // The first name is a whole page, and the second is a section of that page.
     for name in ["next-apply", "if-the-edit-may-be-applied"] {
         let document = explain(name);
+        // `asked` says what kind of thing the name was taken to mean.
         assert_eq!(document["asked"], "recipe");
         let page = document["recipe"]["page"].as_str().unwrap();
         assert!(page.contains("Reverting an edit is only safe"), "{page}");
@@ -68,6 +74,7 @@ fn explain_prints_a_manual_recipe_unless_a_stack_has_the_same_name() {
 #[test]
 fn explain_describes_a_finding_code_without_a_workspace() {
     let directory = Example::empty();
+    // `explain` prints the page from the manual, with its link turned into plain text.
     let page = include_str!("../../../docs/checks/same-slot.md").replace(
         "[change that, or suppress a finding](../checks.md#suppress-a-finding)",
         "change that, or suppress a finding (in the manual)",
@@ -86,7 +93,9 @@ fn explain_describes_a_finding_code_without_a_workspace() {
 }
 
 #[test]
-fn a_stack_is_explained_with_its_state_dependencies_and_findings() {
+fn explain_shows_the_state_dependencies_and_findings_of_a_stack() {
+    // In this copy of `tests/example`, `live/web` reads the state and a certificate of
+    // `live/account`, which manages the same bucket as `live/legacy`.
     let example = Example::with_remote_state();
     example.write("gantrycd.hcl", "");
     let explained = run(example.root(), &["explain", "live/account"]);
@@ -99,11 +108,13 @@ fn a_stack_is_explained_with_its_state_dependencies_and_findings() {
         "  Findings\n    error[duplicate-identity]: This bucket is also managed by stack \
          `live/legacy`\n",
     ] {
+        // Ignore the prefix that marks a dependency as not yet applied.
         let text = explained.out.replace("after the next apply: ", "");
         assert!(text.contains(part), "{part} in {text}");
     }
 
-    // After its output is removed, the stack that reads it shows the dependency and a finding.
+    // Deleting the output that `live/web` reads gives that stack a finding. Here it is named by its
+    // path, `.`.
     example.write("live/account/remote.tf", "");
     let document = json(&run(
         &example.path("live/web"),
@@ -125,7 +136,7 @@ fn a_stack_is_explained_with_its_state_dependencies_and_findings() {
 }
 
 #[test]
-fn a_directory_is_explained_with_all_its_stacks() {
+fn explain_shows_every_stack_in_a_directory() {
     let workspace = Example::with_backend_file();
     workspace.write("a/dev.tfbackend", "key = \"dev\"\nbucket = \"states\"\n");
     let text = run(workspace.root(), &["explain", "a/"]).out;
@@ -138,11 +149,8 @@ fn a_directory_is_explained_with_all_its_stacks() {
     ] {
         assert!(text.contains(part), "{part} in {text}");
     }
-    assert!(
-        !run(workspace.root(), &["explain", "a@dev"])
-            .out
-            .contains("a@prod")
-    );
+    let only_dev = run(workspace.root(), &["explain", "a@dev"]).out;
+    assert!(!only_dev.contains("a@prod"));
 }
 
 #[test]
@@ -160,20 +168,24 @@ fn graph_format_is_inferred_from_the_output_file_extension() {
     for (arguments, format) in [
         (&["-o", "a.HTML"][..], "html"),
         (&["-o", "a.mmd"], "mermaid"),
+        // DOT is the default for an unknown extension.
         (&["-o", "a.txt"], "dot"),
+        // An explicit format wins over the extension.
         (&["-o", "a.svg", "--format", "dot"], "dot"),
     ] {
         run(example.root(), &[&["graph"], arguments].concat());
         let expected = run(example.root(), &["graph", "--format", format]).out;
-        assert_eq!(example.read(arguments[1]), expected, "{arguments:?}");
+        let output_file = arguments[1];
+        assert_eq!(example.read(output_file), expected, "{arguments:?}");
     }
 }
 
 #[test]
-fn affected_json_lists_stacks_for_a_ci_matrix_and_unused_files() {
+fn affected_json_lists_affected_stacks_and_files_that_no_stack_uses() {
     let workspace = Example::with_backend_file();
     workspace.write("other/prod.tfvars", "");
     let affected = |file| json(&run(workspace.root(), &["affected", "--format=json", file]));
+    // `wave` is the position in the apply order.
     let stack = json!({
         "name": "a@prod", "directory": "a", "workspace": "default",
         "backend_files": ["a/prod.tfbackend"], "backend_config": {}, "var_files": [], "wave": 1,
@@ -196,7 +208,7 @@ fn affected_json_lists_stacks_for_a_ci_matrix_and_unused_files() {
 }
 
 #[test]
-fn naming_a_directory_with_several_stacks_is_an_error_that_lists_them() {
+fn ambiguous_stack_name_is_rejected_with_a_list_of_candidates() {
     let workspace = Example::with_backend_file();
     workspace.write("a/dev.tfbackend", "key = \"dev\"\n");
     workspace.write(
@@ -211,6 +223,7 @@ fn naming_a_directory_with_several_stacks_is_an_error_that_lists_them() {
         "a/plan.txt",
         include_str!("../../data/cases/plans/no-changes/plan.json"),
     );
+    // Each case is the working directory, and a command that needs a single stack.
     for (directory, command) in [
         ("", "check --plan a=a/plan.txt"),
         ("a", "check --plan .=plan.txt"),

@@ -1,7 +1,10 @@
-//! Tests how changes that break another stack appear in the output formats, and how they interact
-//! with baselines and `allow` comments. A finding's `harm` field says what the next apply does,
-//! such as `overwrites`, `destroys` or `breaks`. In `workspace()`, the stacks `account` and
-//! `legacy` manage the same bucket, and `baseline.json` suppresses that duplicate.
+//! Tests how changes that break another stack are reported, and whether baselines and comments can
+//! suppress them. A finding's `harm` field says what the next apply does, such as `overwrites` or
+//! `destroys`.
+//!
+//! In `workspace()`, the stacks `account` and `legacy` both manage the bucket
+//! `example-shop-uploads-…`, so each has a finding. Its `baseline.json`, written by an earlier
+//! release, suppresses both.
 
 use gantrycd_support::example::Example;
 use indoc::formatdoc;
@@ -10,9 +13,12 @@ use serde_json::Value;
 use crate::cli::released::workspace;
 use crate::cli::{json, run};
 
+/// The start of the bucket's block in both stacks, above which the tests insert comments.
 const BUCKET: &str = r#"resource "aws_s3_bucket" "#;
 const WRITE_BASELINE: [&str; 3] = ["check", "--write-baseline", "new.json"];
+const NO_FINDINGS: [&str; 0] = [];
 
+/// Replaces `old`, which must be present, with `new` in `file`.
 fn replace(workspace: &Example, file: &str, old: &str, new: &str) {
     let text = workspace.read(file);
     assert!(text.contains(old), "{text}");
@@ -38,7 +44,7 @@ fn findings(workspace: &Example, options: &[&str]) -> Vec<Value> {
 }
 
 /// Returns the `harm` field of each finding.
-fn harm(workspace: &Example, options: &[&str]) -> Vec<Value> {
+fn harms(workspace: &Example, options: &[&str]) -> Vec<Value> {
     findings(workspace, options)
         .iter()
         .map(|finding| finding["harm"].clone())
@@ -48,21 +54,23 @@ fn harm(workspace: &Example, options: &[&str]) -> Vec<Value> {
 #[test]
 fn a_baselined_duplicate_is_reported_again_when_an_apply_would_destroy_it() {
     let workspace = workspace();
-    assert_eq!(harm(&workspace, &[]), ["overwrites"; 2]);
+    assert_eq!(harms(&workspace, &[]), ["overwrites"; 2]);
     run(workspace.root(), &WRITE_BASELINE);
     destroy_bucket(&workspace);
     for file in ["baseline.json", "new.json"] {
-        assert_eq!(harm(&workspace, &["--baseline", file]), ["destroys"; 2]);
+        assert_eq!(harms(&workspace, &["--baseline", file]), ["destroys"; 2]);
         assert_eq!(
             run(workspace.root(), &["check", "--baseline", file]).code,
             Some(1)
         );
     }
 
+    // A baseline that records the destruction suppresses it, and also the milder duplicate that
+    // remains once the rename is undone.
     run(workspace.root(), &WRITE_BASELINE);
-    assert_eq!(harm(&workspace, &["--baseline", "new.json"]), [""; 0]);
+    assert_eq!(harms(&workspace, &["--baseline", "new.json"]), NO_FINDINGS);
     replace(&workspace, "legacy/main.tf", "other", "example-shop");
-    assert_eq!(harm(&workspace, &["--baseline", "new.json"]), [""; 0]);
+    assert_eq!(harms(&workspace, &["--baseline", "new.json"]), NO_FINDINGS);
 }
 
 #[test]
@@ -76,9 +84,9 @@ fn an_allow_comment_does_not_suppress_the_destruction_of_a_duplicate() {
             &format!("# gantrycd-ls: allow duplicate-identity\n{BUCKET}"),
         );
     }
-    assert_eq!(harm(&workspace, &[]), [""; 0]);
+    assert_eq!(harms(&workspace, &[]), NO_FINDINGS);
     destroy_bucket(&workspace);
-    assert_eq!(harm(&workspace, &[]), ["destroys"; 2]);
+    assert_eq!(harms(&workspace, &[]), ["destroys"; 2]);
 }
 
 #[test]
@@ -91,8 +99,9 @@ fn text_report_points_first_at_the_stack_that_destroys_the_object() {
     assert!(text.starts_with(start), "{text}");
 }
 
+/// SARIF results have two fingerprints, and only `v2` takes the `harm` into account.
 #[test]
-fn only_the_v2_sarif_fingerprint_changes_when_the_impact_changes() {
+fn only_the_v2_sarif_fingerprint_changes_when_a_duplicate_becomes_destructive() {
     let workspace = workspace();
     let sarif = ["check", "--format", "sarif"];
     let before = json(&run(workspace.root(), &sarif));
@@ -109,7 +118,9 @@ fn only_the_v2_sarif_fingerprint_changes_when_the_impact_changes() {
 }
 
 /// Creates a workspace in which `live/web` reads the output `name` from `live/account`, whose
-/// `outputs.tf` has been deleted.
+/// `outputs.tf` has been deleted. That file declared `zone_id`, so reading that output makes the
+/// deletion a breaking change (`breaks-reader`). Reading one that never existed is a
+/// `missing-output`.
 fn without_outputs(name: &str) -> Example {
     let workspace = Example::with_remote_state();
     workspace.remove("live/account/outputs.tf");
@@ -139,7 +150,7 @@ fn insert_comment(workspace: &Example, location: &Value, comment: &str) {
 
 /// Writes an `allow` comment above each finding with this code, and asserts that this suppresses
 /// it. Also asserts that no fix offers to write the comment.
-fn allow(workspace: &Example, code: &str) {
+fn assert_suppressible_only_by_hand(workspace: &Example, code: &str) {
     let found = findings(workspace, &["--only", code]);
     assert!(!found.is_empty(), "{code}");
     for finding in found {
@@ -150,26 +161,24 @@ fn allow(workspace: &Example, code: &str) {
             &format!("# gantrycd-ls: allow {code}\n"),
         );
     }
-    assert_eq!(harm(workspace, &["--only", code]), [""; 0]);
+    assert_eq!(harms(workspace, &["--only", code]), NO_FINDINGS);
 }
 
 /// Writes an `allow` comment in the consumer from [`without_outputs`], and asserts that this
 /// suppresses the breaking change. Also asserts that no fix offers to write the comment.
-fn allow_at_reader(workspace: &Example) {
+fn suppress_in_consumer_by_hand(workspace: &Example) {
     let only = ["--only", "breaks-reader"];
     let fixes = findings(workspace, &only)[0]["fixes"].to_string();
     assert!(!fixes.contains("Suppress"), "{fixes}");
     let comment = "# gantrycd-ls: allow breaks-reader\nlocals {";
     replace(workspace, "live/web/remote.tf", "locals {", comment);
-    assert_eq!(harm(workspace, &only), [""; 0]);
+    assert_eq!(harms(workspace, &only), NO_FINDINGS);
 }
 
 #[test]
 fn the_last_fix_for_a_missing_output_inserts_a_working_allow_comment() {
-    let (workspace, only) = (
-        without_outputs("never_declared"),
-        ["--only", "missing-output"],
-    );
+    let workspace = without_outputs("never_declared");
+    let only = ["--only", "missing-output"];
     let found = findings(&workspace, &only);
     assert!(!found.is_empty());
     for finding in found {
@@ -181,36 +190,41 @@ fn the_last_fix_for_a_missing_output_inserts_a_working_allow_comment() {
         let edit = &fix["edits"][0];
         insert_comment(&workspace, edit, edit["new_text"].as_str().unwrap());
     }
-    assert_eq!(harm(&workspace, &only), [""; 0]);
+    assert_eq!(harms(&workspace, &only), NO_FINDINGS);
 }
 
 #[test]
 fn a_breaking_change_can_be_suppressed_by_hand_but_not_by_a_quick_fix() {
-    allow_at_reader(&without_outputs("zone_id"));
+    suppress_in_consumer_by_hand(&without_outputs("zone_id"));
+
+    // The same goes for a copied stack that keeps the backend key of `legacy`, and so shares its
+    // state.
     let workspace = workspace();
     workspace.write(
         "copy/main.tf",
         workspace.read("legacy/main.tf").replace("uploads", "logs"),
     );
-    allow(&workspace, "shared-state");
+    assert_suppressible_only_by_hand(&workspace, "shared-state");
 }
 
 #[test]
-fn an_ignore_comment_opts_out_of_the_export_but_does_not_hide_a_destruction() {
+fn an_ignore_comment_does_not_hide_the_destruction_of_a_shared_bucket() {
     let workspace = workspace();
     destroy_bucket(&workspace);
-    let near_miss = format!("# gantrycd.resource-identity: ignore=true\n{BUCKET}");
-    replace(&workspace, "legacy/main.tf", BUCKET, &near_miss);
+    // The comment has a `.` instead of a `:`. `--fix` leaves it alone, and the check still fails.
+    let misspelled = format!("# gantrycd.resource-identity: ignore=true\n{BUCKET}");
+    replace(&workspace, "legacy/main.tf", BUCKET, &misspelled);
     assert_eq!(run(workspace.root(), &["check", "--fix"]).code, Some(1));
-    assert!(workspace.read("legacy/main.tf").contains(&near_miss));
+    assert!(workspace.read("legacy/main.tf").contains(&misspelled));
 
+    // Spelled correctly, the comment removes the duplicate from `export`, but not from `check`.
     replace(
         &workspace,
         "legacy/main.tf",
         "gantrycd.resource",
         "gantrycd:resource",
     );
-    assert_eq!(harm(&workspace, &[]), ["destroys"; 2]);
+    assert_eq!(harms(&workspace, &[]), ["destroys"; 2]);
     let export = run(workspace.root(), &["export", "--format", "json"]);
     assert!(export.out.contains("opted-out-by-comment"), "{export:?}");
     assert_eq!(json(&export)["duplicates"], Value::Array(Vec::new()));
@@ -221,10 +235,11 @@ fn a_new_consumer_of_a_deleted_output_is_reported_despite_suppressions() {
     let workspace = without_outputs("zone_id");
     let reader = workspace.read("live/web/remote.tf");
     run(workspace.root(), &WRITE_BASELINE);
-    allow_at_reader(&workspace);
+    suppress_in_consumer_by_hand(&workspace);
+    // The baseline and the comment only cover `live/web`. Now a second stack reads the output.
     workspace.write("live/orders/remote.tf", reader);
     assert_eq!(
-        harm(
+        harms(
             &workspace,
             &["--baseline", "new.json", "--only", "breaks-reader"]
         ),

@@ -1,8 +1,9 @@
-//! Tests for clusters and servers that contain other stacks' objects, such as a Kubernetes
-//! namespace, and for parent objects whose name is marked as sensitive in the state.
+//! Tests the `destroys-parent` check, which reports an apply that destroys an object together with
+//! what another stack keeps inside it. In most tests, stack `a` manages an EKS cluster, and stack
+//! `b` manages a Kubernetes namespace in it.
 
 use gantrycd_support::example::Example;
-use indoc::indoc;
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use crate::cli::{self, run};
@@ -15,14 +16,19 @@ const AWS: &str = indoc! {r#"
       allowed_account_ids = ["111122223333"]
     }
 "#};
-/// Configures the Kubernetes provider from an output of stack `a`. Tests replace `OUTPUT`.
-const FROM_OUTPUT: &str = indoc! {r#"
-    data "terraform_remote_state" "a" {
-      backend = "local"
-      config  = { path = "../a/terraform.tfstate" }
-    }
-    provider "kubernetes" { host = data.terraform_remote_state.a.outputs.OUTPUT }
-"#};
+/// A configuration for stack `a` without any blocks, so that its next apply destroys the cluster.
+const CLUSTER_DELETED: &str = "";
+
+/// Returns a Kubernetes provider that takes its `host` from this output of stack `a`.
+fn provider_from_output(output: &str) -> String {
+    formatdoc! {r#"
+        data "terraform_remote_state" "a" {{
+          backend = "local"
+          config  = {{ path = "../a/terraform.tfstate" }}
+        }}
+        provider "kubernetes" {{ host = data.terraform_remote_state.a.outputs.{output} }}
+    "#}
+}
 
 /// Builds a state resource with a single instance.
 fn resource(address: &str, instance: Value) -> Value {
@@ -46,7 +52,7 @@ fn write_state(workspace: &Example, stack: &str, resources: &[Value], outputs: V
 }
 
 /// Builds the EKS cluster's entry in a state, as either a resource or a data source.
-fn cluster_row(address: &str) -> Value {
+fn cluster_in_state(address: &str) -> Value {
     let attributes = json!({ "arn": ARN, "name": "main", "endpoint": HOST });
     resource(address, json!({ "attributes": attributes }))
 }
@@ -65,15 +71,15 @@ fn workspace(provider: &str) -> Example {
     write_state(
         &workspace,
         "a",
-        &[cluster_row("aws_eks_cluster.main")],
+        &[cluster_in_state("aws_eks_cluster.main")],
         outputs,
     );
     let namespace = json!({ "attributes": { "metadata": [{ "name": "shop" }] } });
-    let rows = [
+    let resources = [
         resource("kubernetes_namespace.shop", namespace),
-        cluster_row("data.aws_eks_cluster.main"),
+        cluster_in_state("data.aws_eks_cluster.main"),
     ];
-    write_state(&workspace, "b", &rows, json!({}));
+    write_state(&workspace, "b", &resources, json!({}));
     let block = indoc! {r#"
         resource "kubernetes_namespace" "shop" {
           metadata { name = "shop" }
@@ -92,62 +98,70 @@ fn destroys_namespace(workspace: &Example, blocks: &str) -> bool {
     findings.contains("`kubernetes_namespace.shop` in stack `b`")
 }
 
-fn cluster(label: &str, name: &str) -> String {
+fn cluster_block(label: &str, name: &str) -> String {
     format!("resource \"aws_eks_cluster\" \"{label}\" {{ name = \"{name}\" }}\n")
 }
 
 #[test]
-fn a_namespace_is_linked_to_its_cluster_by_output_data_source_or_scope() {
+fn deleting_a_cluster_is_reported_if_another_stack_has_a_namespace_in_it() {
     let from_data = indoc! {r#"
         data "aws_eks_cluster" "main" { name = "main" }
         provider "kubernetes" { host = data.aws_eks_cluster.main.endpoint }"#};
-    for (provider, expected) in [
-        (&*FROM_OUTPUT.replace("OUTPUT", "host"), true),
-        (&FROM_OUTPUT.replace("OUTPUT", "secret"), true),
-        (&FROM_OUTPUT.replace("OUTPUT", "cluster.host"), true),
-        (&FROM_OUTPUT.replace("OUTPUT", "other"), false),
+    for (provider, is_reported) in [
+        // These outputs all hold the endpoint of the cluster: plain, sensitive, and inside an
+        // object.
+        (&*provider_from_output("host"), true),
+        (&provider_from_output("secret"), true),
+        (&provider_from_output("cluster.host"), true),
+        // This is the endpoint of a different cluster.
+        (&provider_from_output("other"), false),
         (from_data, true),
     ] {
         assert_eq!(
-            destroys_namespace(&workspace(provider), ""),
-            expected,
+            destroys_namespace(&workspace(provider), CLUSTER_DELETED),
+            is_reported,
             "{provider}"
         );
     }
+    // An empty provider block could point at any cluster, until `gantrycd.hcl` says which.
     let declared = workspace(r#"provider "kubernetes" {}"#);
-    assert!(!destroys_namespace(&declared, ""));
+    assert!(!destroys_namespace(&declared, CLUSTER_DELETED));
     let settings = format!("stack \"b\" {{ scopes = {{ kubernetes = \"{ARN}\" }} }}\n");
     declared.write("gantrycd.hcl", settings);
-    assert!(destroys_namespace(&declared, ""));
+    assert!(destroys_namespace(&declared, CLUSTER_DELETED));
 }
 
 #[test]
-fn replacing_a_cluster_destroys_the_namespace_in_another_stack() {
-    let workspace = workspace(&FROM_OUTPUT.replace("OUTPUT", "host"));
+fn replacing_a_cluster_is_reported_as_destroying_its_namespaces() {
+    let workspace = workspace(&provider_from_output("host"));
     let moved = indoc! {"
         moved {
           from = aws_eks_cluster.main
           to = aws_eks_cluster.new
         }
     "};
-    for (blocks, expected) in [
-        (cluster("main", "main"), false),
-        (cluster("main", "next"), true),
-        (cluster("new", "main"), true),
-        (cluster("new", "main") + moved, false),
+    for (blocks, is_reported) in [
+        // Nothing changes.
+        (cluster_block("main", "main"), false),
+        // Changing `name` forces replacement.
+        (cluster_block("main", "next"), true),
+        // Renaming the resource destroys the cluster, unless there is a `moved` block.
+        (cluster_block("new", "main"), true),
+        (cluster_block("new", "main") + moved, false),
     ] {
         assert_eq!(
             destroys_namespace(&workspace, &blocks),
-            expected,
+            is_reported,
             "{blocks}"
         );
     }
 }
 
 #[test]
-fn cached_state_links_a_cluster_output_without_storing_the_endpoint() {
-    let workspace = workspace(&FROM_OUTPUT.replace("OUTPUT", "secret"));
-    workspace.write("a/main.tf", cluster("main", "main"));
+fn cluster_deletion_is_detected_from_cached_state_that_omits_the_endpoint() {
+    let workspace = workspace(&provider_from_output("secret"));
+    workspace.write("a/main.tf", cluster_block("main", "main"));
+    // Replace the local state file with cached state, the subset that `import-state` saves.
     std::fs::rename(
         workspace.path("a/terraform.tfstate"),
         workspace.path("a.txt"),
@@ -158,19 +172,20 @@ fn cached_state_links_a_cluster_output_without_storing_the_endpoint() {
         Some(0)
     );
     let stored = workspace.read(".gantrycd/state/a.json");
-    // `gr7` is part of the endpoint's host name.
+    // `gr7` is part of the endpoint's host name. Hashes of the endpoint must not be cached as an
+    // `@addresses` attribute either.
     assert!(
         !stored.contains("gr7") && !stored.contains("@addresses"),
         "{stored}"
     );
-    assert!(destroys_namespace(
-        &workspace,
-        r#"resource "aws_vpc" "v" {}"#
-    ));
+    let without_cluster = r#"resource "aws_vpc" "v" {}"#;
+    assert!(destroys_namespace(&workspace, without_cluster));
 }
 
+/// Stack `a` manages an IAM role, and stack `b` an inline policy whose `role` is sensitive. We
+/// can't tell whether the policy belongs to that role, so `check` has to say so.
 #[test]
-fn deleting_a_possible_parent_with_a_sensitive_name_is_reported_as_unchecked() {
+fn role_deletion_is_reported_as_unchecked_if_a_policy_hides_its_role_name() {
     let workspace = Example::empty();
     let role = json!({ "arn": "arn:aws:iam::111122223333:role/ci", "name": "ci" });
     let role = resource("aws_iam_role.ci", json!({ "attributes": role }));
@@ -187,12 +202,13 @@ fn deleting_a_possible_parent_with_a_sensitive_name_is_reported_as_unchecked() {
     );
     let block = "resource \"aws_iam_role_policy\" \"p\" { role = sensitive(\"ci\") }\n";
     workspace.write("b/main.tf", format!("{AWS}{block}"));
-    let gap = "whose parent's name is marked sensitive in the state (`aws_iam_role_policy.p` in \
+    let unchecked = "whose parent's name is marked sensitive in the state (`aws_iam_role_policy.p` in \
         stack `b`)";
-    for (blocks, expected) in [("", true), (r#"resource "aws_iam_role" "ci" {}"#, false)] {
+    // Stack `a` first deletes its role, and then keeps it.
+    for (blocks, is_reported) in [("", true), (r#"resource "aws_iam_role" "ci" {}"#, false)] {
         workspace.write("a/main.tf", format!("{AWS}{blocks}"));
         let checked = run(workspace.root(), &["check"]);
         let text = checked.out + &checked.err;
-        assert_eq!(text.contains(gap), expected, "{text}");
+        assert_eq!(text.contains(unchecked), is_reported, "{text}");
     }
 }

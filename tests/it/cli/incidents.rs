@@ -1,5 +1,6 @@
-//! Provides the workspaces in `tests/data/cases/incidents`, in which one stack is about to break
-//! another, along with a `check` result for each that several tests share.
+//! Provides the *incidents* to other test modules. Each file in `tests/data/cases/incidents`
+//! describes a workspace in which one stack is about to break another, or a harmless lookalike.
+//! There are no tests here.
 
 use std::sync::{LazyLock, OnceLock};
 
@@ -9,9 +10,10 @@ use gantrycd_support::incidents::{is_sampled, list_incidents};
 
 use crate::cli::{Run, run};
 
-/// Returns the name, a fresh workspace and the result of `check --format json` for each incident.
-/// That check only runs once per process. Unless slow tests are on, only a sample is returned.
+/// Yields each incident's file name, a fresh copy of its workspace, and the result of running
+/// `check --format json` there. Unless slow tests are on, only about one in four is included.
 pub(crate) fn incidents() -> impl Iterator<Item = (String, Example, &'static Run)> {
+    // `check` runs once per incident, and all tests in the process share the result.
     static CASES: LazyLock<Vec<(String, OnceLock<Run>)>> = LazyLock::new(|| {
         list_incidents()
             .into_iter()

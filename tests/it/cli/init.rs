@@ -1,5 +1,5 @@
-//! Tests for the `init` command, which writes `gantrycd.hcl` from the backend and variable files
-//! that it finds, and for the hints in other commands that recommend it.
+//! Tests for `gantrycd-ls init`, which writes the settings file `gantrycd.hcl` from the backend and
+//! variable files that it finds, and for the hints in other commands that recommend it.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::terraform::write_files;
@@ -47,6 +47,7 @@ fn workspace() -> Example {
 #[test]
 fn other_commands_recommend_init_until_it_has_run() {
     let workspace = workspace();
+    // Returns whether each of the three commands mentions `gantrycd-ls init`.
     let recommends_init = || {
         let commands = [
             &["check"][..],
@@ -65,11 +66,11 @@ fn other_commands_recommend_init_until_it_has_run() {
     );
     assert!(status.err.contains(BLOCK), "{status:?}");
 
-    let tried = run(workspace.root(), &["init", "--dry-run"]);
+    let dry_run = run(workspace.root(), &["init", "--dry-run"]);
     assert!(!workspace.path("gantrycd.hcl").exists());
     let done = run(workspace.root(), &["init"]);
     assert_eq!((done.code, &*done.err), (Some(0), ""));
-    assert_eq!(done.out, tried.out.replace("Would write", "Wrote"));
+    assert_eq!(done.out, dry_run.out.replace("Would write", "Wrote"));
     for part in [
         BLOCK,
         "Needs your input: net\n  No file sets these variables: `token`.",
@@ -80,17 +81,18 @@ fn other_commands_recommend_init_until_it_has_run() {
     assert!(workspace.read("gantrycd.hcl").ends_with(BLOCK));
     assert_eq!(recommends_init(), [false; 3]);
 
+    // The one directory has become two stacks, `net@dev` and `net@prod`, with complete backends.
     let status = json(&run(workspace.root(), &["status", "--format", "json"]));
     let prod = &status["stacks"][1];
     let backend =
         json!({ "type": "s3", "address": "s3:states/prod", "missing": [], "unknown": [] });
     assert_eq!(prod["backend"], backend);
     assert_eq!(prod["next_step"]["command"], "gantrycd-ls refresh net@prod");
-    assert!(
-        run(workspace.root(), &["check"])
-            .out
-            .contains("duplicate-identity")
-    );
+    // Both environments name their bucket `files`, which `check` can now see.
+    let checked = run(workspace.root(), &["check"]);
+    assert!(checked.out.contains("duplicate-identity"));
+
+    // A second run has nothing to write, but still asks for the value of `token`.
     let again = run(workspace.root(), &["init"]).out;
     assert!(
         again.contains("Needs your input") && again.contains("wasn't written"),
@@ -101,6 +103,7 @@ fn other_commands_recommend_init_until_it_has_run() {
 
 #[test]
 fn init_preserves_the_encoding_and_line_endings_of_the_settings() {
+    // Encodes text as UTF-16 with a byte order mark and Windows line endings.
     let utf_16 = |text: &str| {
         let text = format!("\u{feff}{}", text.replace('\n', "\r\n"));
         Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes))
@@ -116,6 +119,7 @@ fn init_preserves_the_encoding_and_line_endings_of_the_settings() {
 #[test]
 fn init_does_not_change_settings_that_it_cannot_read() {
     let workspace = workspace();
+    // A syntax error, invalid UTF-8, and a file that git-crypt has encrypted.
     for old in [
         &b"stack \"net\" {\n"[..],
         b"# caf\xe9\n",
@@ -133,7 +137,9 @@ fn init_does_not_change_settings_that_it_cannot_read() {
 fn init_warns_about_errors_in_existing_settings() {
     let workspace = workspace();
     for (old, warns) in [
+        // A misspelled setting is an error.
         ("exclud = [\"net\"]\n", true),
+        // A block for a stack that doesn't exist isn't an error.
         ("stack \"gone\" {}\n", false),
     ] {
         workspace.write("gantrycd.hcl", old);
@@ -148,8 +154,9 @@ fn init_warns_about_errors_in_existing_settings() {
 }
 
 #[test]
-fn generated_settings_pass_check_when_directories_share_only_some_environments() {
-    // `shop`, `blog` and `wiki` all have `dev`. A layout names the second environment of each.
+fn init_writes_valid_settings_for_directories_with_different_environments() {
+    // `shop`, `blog` and `wiki` each have a `dev` environment and a second one, which a layout
+    // names for each of them. A workflow applies all six, and `init` learns about them from it.
     let layouts = [
         ["prod", "live", "main"],
         ["prod", "prod", "live"],
@@ -173,6 +180,8 @@ fn generated_settings_pass_check_when_directories_share_only_some_environments()
                     resource "google_storage_bucket" "b" { name = var.name }
                 "#},
             );
+            // The second variable file is always `production.tfvars`, so only the workflow shows
+            // which environment it belongs to.
             for (environment, file) in [("dev", "dev"), (second, "production")] {
                 workspace.write(
                     &format!("live/{name}/env/{file}.tfvars"),

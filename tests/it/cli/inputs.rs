@@ -1,6 +1,8 @@
-//! Tests that everyday variations in input files, such as another encoding or a symbolic link,
-//! don't change the result, and that unreadable state is reported as a finding. This file provides
-//! the workspace and helpers, and the tests are in its submodules.
+//! The workspace and helpers for testing that everyday variations in input files, such as another
+//! encoding or a symlink, don't change the result of `check`. The tests are in the submodules.
+//!
+//! Most tests start from `two_stacks()` and give stack `b` a state with the same bucket as stack
+//! `a`. If `check` then reports a duplicate, that state was read.
 
 #[cfg(unix)]
 mod links;
@@ -40,7 +42,7 @@ pub(crate) fn state(lineage: &str) -> String {
     format!("{state:#}\n")
 }
 
-/// Returns the same state as the `values` object of `terraform show -json`.
+/// Returns the contents of [`state`], as the `values` object in `terraform show -json`.
 fn shown_values() -> Value {
     json!({ "root_module": { "resources": [{
         "mode": "managed", "type": "aws_s3_bucket", "name": "b", "provider_name": PROVIDER,
@@ -48,7 +50,7 @@ fn shown_values() -> Value {
     }]}})
 }
 
-/// Returns the same state as the complete output of `terraform show -json`.
+/// Returns the contents of [`state`], as the complete output of `terraform show -json`.
 fn shown_state() -> String {
     format!(
         "{{\"format_version\":\"1.0\",\"values\":{}}}\n",
@@ -73,10 +75,12 @@ fn utf16(text: &str) -> Vec<u8> {
     units.flat_map(u16::to_le_bytes).collect()
 }
 
-/// Returns `text` as shells, hooks and CI wrappers would save it, each form with a label.
+/// Returns the ways in which a command's output `text` may end up in a file, each with a label.
+/// PowerShell changes the encoding, while Terragrunt hooks and CI wrappers add lines of their own.
 fn saved_forms(text: &str) -> Vec<(&'static str, Vec<u8>)> {
     let windows = text.replace('\n', "\r\n");
     let escaped = text.replace('\n', "%0A");
+    // A wrapper around `terraform` in GitHub Actions echoes the command and repeats its output.
     let wrapped = format!("[command]terraform-bin show\n{text}::debug::stdout: {escaped}\n");
     let mut big_endian = utf16(text);
     big_endian.chunks_mut(2).for_each(<[u8]>::reverse);
@@ -85,6 +89,8 @@ fn saved_forms(text: &str) -> Vec<(&'static str, Vec<u8>)> {
         ("byte order mark", format!("\u{feff}{windows}").into()),
         ("PowerShell", utf16(&windows)),
         ("big endian", big_endian),
+        // The `run` helper fails if `not-a-real-secret` is printed, so the extra lines must not be
+        // quoted.
         ("hook before", format!("not-a-real-secret\n\n{text}").into()),
         ("hook after", format!("{text}not-a-real-secret").into()),
         ("wrapper in PowerShell", utf16(&wrapped)),
@@ -114,6 +120,7 @@ fn codes(workspace: &Example) -> Vec<String> {
     codes
 }
 
+/// Returns the names of the stacks that `status` lists.
 fn stack_names(workspace: &Example) -> Vec<String> {
     let status = json(&run(workspace.root(), &["status", "--format", "json"]));
     let stacks = status["stacks"].as_array().unwrap().iter();

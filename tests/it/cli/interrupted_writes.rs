@@ -1,6 +1,9 @@
 //! Tests that no file is lost or left half written if the process is killed or the disk fills up
 //! during a write. The tests run the real binary under `strace`, which injects a fault into the
 //! first matching system call, then into the second, and so on until the command succeeds.
+//!
+//! `two_stacks()` creates the stacks `a` and `b`, and `state("b")` returns a state file with one
+//! bucket, named `files-one`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -24,7 +27,7 @@ fn read_files(workspace: &Example) -> BTreeMap<PathBuf, String> {
         .standard_filters(false)
         .build();
     let paths = walk.map(|entry| entry.unwrap().into_path());
-    let is_finished = |path: &PathBuf| !path.to_str().unwrap().contains("/.gantrycd-ls-");
+    let is_permanent = |path: &PathBuf| !path.to_str().unwrap().contains("/.gantrycd-ls-");
     let read = |path: PathBuf| {
         let text = time
             .replace_all(&fs::read_to_string(&path).unwrap(), "")
@@ -36,7 +39,7 @@ fn read_files(workspace: &Example) -> BTreeMap<PathBuf, String> {
     };
     paths
         .filter(|path| path.is_file())
-        .filter(is_finished)
+        .filter(is_permanent)
         .map(read)
         .collect()
 }
@@ -46,8 +49,9 @@ fn read_files(workspace: &Example) -> BTreeMap<PathBuf, String> {
 fn assert_loses_nothing(original: &Example, arguments: &[&str]) {
     tools::require(&["strace"]);
     let finished = Example::copy_of(original.root());
-    let code = run(finished.root(), arguments).code;
+    let normal_code = run(finished.root(), arguments).code;
     let (old, new) = (read_files(original), read_files(&finished));
+    // The command has to write something, or there would be nothing to interrupt.
     assert_ne!(old, new);
     let program = binary(Path::new("."), &[]).get_program().to_owned();
     let mut interruptions = 0;
@@ -83,17 +87,20 @@ fn assert_loses_nothing(original: &Example, arguments: &[&str]) {
             if found == new {
                 break;
             }
-            // The command must not claim success.
+            // The write is incomplete, so the command must have been killed (no exit code), or have
+            // failed with the exit code 2, which an uninterrupted run doesn't return.
             assert!(
                 done.status
                     .code()
-                    .is_none_or(|it| it == 2 && Some(it) != code),
+                    .is_none_or(|it| it == 2 && Some(it) != normal_code),
                 "{context}"
             );
+            // Fail instead of looping forever if the command never finishes its writes.
             assert!(number < 100, "{context}");
             interruptions += 1;
         }
     }
+    // Guard against passing only because `strace` injected no faults.
     assert!(interruptions >= 6, "{interruptions}");
 }
 
@@ -103,6 +110,7 @@ fn cached_state_is_replaced_completely_or_not_at_all() {
     let workspace = two_stacks();
     workspace.write("saved", state("b"));
     assert_loses_nothing(&workspace, &["import-state", "b", "saved"]);
+    // Now replace existing cached state with a much larger one.
     run(workspace.root(), &["import-state", "b", "saved"]);
     workspace.write(
         "saved",
@@ -115,6 +123,7 @@ fn cached_state_is_replaced_completely_or_not_at_all() {
 #[ignore = "needs strace"]
 fn source_files_are_fixed_completely_or_not_at_all() {
     let workspace = two_stacks();
+    // `--fix` rewrites this `null` tag, so it has two files to change.
     let text = indoc! {r#"
         resource "aws_vpc" "v" {
           tags = { "gantrycd:resource-identity" = null }
@@ -129,6 +138,7 @@ fn source_files_are_fixed_completely_or_not_at_all() {
 #[ignore = "needs strace"]
 fn a_baseline_and_a_graph_are_written_completely_or_not_at_all() {
     let workspace = two_stacks();
+    // The first round creates the output file, and the second overwrites it.
     for _ in ["new", "existing"] {
         assert_loses_nothing(&workspace, &["check", "--write-baseline", "output"]);
         assert_loses_nothing(

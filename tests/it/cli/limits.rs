@@ -1,7 +1,9 @@
-//! Tests for inputs that approach or exceed the limits of the analysis. Each `LargeInput` is in
-//! stack `c`, next to stacks `a` and `b`, which manage the same bucket. An input within the limits
-//! evaluates to the invalid realm `a/b`, so a `malformed-realm` finding proves that it was
-//! evaluated.
+//! Tests for inputs that approach or exceed the limits on how much work the analysis does.
+//! Exceeding one produces an `analysis-limit` note.
+//!
+//! Each entry of `LARGE_INPUTS` generates an expensive stack `c`, next to stacks `a` and `b`, which
+//! manage the same bucket. The expensive expression yields the invalid realm tag `a/b`, so a
+//! `malformed-realm` finding proves that it was fully evaluated.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::large_inputs::{LARGE_INPUTS, LargeInput, repeat};
@@ -19,7 +21,7 @@ fn workspace(input: &LargeInput) -> Example {
 }
 
 /// Creates the workspace for the entry of `LARGE_INPUTS` with this name.
-fn named(name: &str) -> Example {
+fn workspace_named(name: &str) -> Example {
     workspace(LARGE_INPUTS.iter().find(|it| it.name == name).unwrap())
 }
 
@@ -59,6 +61,7 @@ fn exceeding_a_limit_produces_a_note_and_other_stacks_are_still_checked() {
         let notes = messages(&findings, "analysis-limit");
         let names_limit = |note: &String| note.contains(&format!("the limit of {limit}."));
         assert!(notes.iter().any(names_limit), "{}: {notes:?}", input.name);
+        // The only other findings are the duplicate bucket's, one each in `a` and `b`.
         assert_eq!(
             messages(&findings, "duplicate-identity").len(),
             2,
@@ -76,7 +79,7 @@ fn exceeding_a_limit_produces_a_note_and_other_stacks_are_still_checked() {
 
 #[test]
 fn limit_note_points_at_the_expression_and_does_not_fail_the_check() {
-    let example = named("file of 9 MiB");
+    let example = workspace_named("file of 9 MiB");
     let checked = run(example.root(), &["check", "c"]);
     assert_eq!(checked.code, Some(0));
     // This position is the `file("text")` call that reads the large file.
@@ -86,14 +89,12 @@ fn limit_note_points_at_the_expression_and_does_not_fail_the_check() {
 }
 
 #[test]
-fn explain_names_the_exceeded_limit() {
-    let example = named("chain of 600 locals");
+fn explain_says_which_analysis_limit_was_exceeded() {
+    let example = workspace_named("chain of 600 locals");
     let limit = "500 levels of expressions and references";
     let text = run(example.root(), &["explain", "c/main.tf:1"]).out;
-    assert!(
-        text.replace("\n                   ", " ").contains(limit),
-        "{text}"
-    );
+    let unwrapped = text.replace("\n                   ", " ");
+    assert!(unwrapped.contains(limit), "{text}");
     let explained = json(&run(
         example.root(),
         &["explain", "c/main.tf:1", "--format", "json"],
@@ -106,7 +107,7 @@ fn explain_names_the_exceeded_limit() {
 #[test]
 fn a_count_that_exceeds_a_limit_is_not_reported_as_a_destruction() {
     let destroys = |count: &str| {
-        let example = named("file of 9 MiB");
+        let example = workspace_named("file of 9 MiB");
         let block = formatdoc! {r#"
             resource "aws_s3_bucket" "b" {{
               count = {count}
@@ -115,10 +116,14 @@ fn a_count_that_exceeds_a_limit_is_not_reported_as_a_destruction() {
         example.write("b/main.tf", block);
         findings(&example).iter().any(|it| it["harm"] == "destroys")
     };
+    // Adding 1 to the text of a file is a real error, so this count is 0.
     assert!(destroys(r#"try(file("main.tf") + 1, 0)"#));
     for count in [
+        // Too many instances.
         "1e12",
+        // `c/text` is the 9 MiB file.
         r#"try(length(file("../c/text")), 0)"#,
+        // The remaining products have a million elements.
         "can(setproduct(range(1000), range(1000))) ? 1 : 0",
         "length(try(setproduct(range(1000), range(1000)), []))",
         "length([for it in setproduct(range(1000), range(1000)) : it if it[0] + it[1] == 0])",
@@ -129,7 +134,8 @@ fn a_count_that_exceeds_a_limit_is_not_reported_as_a_destruction() {
 
 #[test]
 fn a_reference_cycle_is_not_reported_as_an_exceeded_limit() {
-    let example = named("fileset of 1,100 files");
+    // Any workspace will do, because the test replaces the configuration of stack `c`.
+    let example = workspace_named("fileset of 1,100 files");
     let block = indoc! {r#"
         resource "aws_s3_bucket" "b" {
           bucket = "${aws_s3_bucket.b.bucket}${aws_s3_bucket.b.bucket}"
@@ -144,7 +150,8 @@ fn a_reference_cycle_is_not_reported_as_an_exceeded_limit() {
 #[test]
 #[ignore = "slow"]
 fn indexing_a_large_map_from_each_instance_stays_within_the_limits() {
-    let example = named("chain of 70 locals");
+    // Any workspace will do, because the test replaces the configuration of stack `c`.
+    let example = workspace_named("chain of 70 locals");
     let entries = repeat(4000, |it| format!("k{it} = \"r\"\n"));
     let blocks = formatdoc! {r#"
         locals {{

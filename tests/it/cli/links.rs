@@ -1,6 +1,7 @@
-//! Tests that all commands show the same links between stacks, even when no state is available. A
-//! *link* is a dependency inferred from an argument that names another stack's object. Its grade is
-//! `named` for a definite match by name, and `possible` if the name could refer to another object.
+//! Tests that `graph`, `affected` and `explain` show the links between stacks, even when no state
+//! is available. A *link* is a dependency inferred from an argument that names another stack's
+//! object. Its *grade* is `named` for a definite match, and `possible` if the name could refer to
+//! another object.
 
 use gantrycd_support::example::Example;
 use indoc::{formatdoc, indoc};
@@ -8,8 +9,12 @@ use serde_json::Value;
 
 use crate::cli::{json, run};
 
-/// Writes a stack whose remote state hasn't been fetched. `account` is a quoted AWS account ID, or
-/// empty if the account is unknown.
+/// The account of stack `z`, quoted for HCL.
+const SAME_ACCOUNT: &str = r#""111122223333""#;
+const OTHER_ACCOUNT: &str = r#""444455556666""#;
+const UNKNOWN_ACCOUNT: &str = "";
+
+/// Writes a stack whose remote state hasn't been fetched.
 fn write_unfetched(workspace: &Example, name: &str, account: &str, blocks: &str) {
     let accounts = format!("allowed_account_ids = [{account}]");
     workspace
@@ -20,8 +25,9 @@ fn write_unfetched(workspace: &Example, name: &str, account: &str, blocks: &str)
         .write();
 }
 
-/// Creates stack `z`, which manages the SSM parameter `name` in account 111122223333, stack `b`,
-/// which looks it up in `reader_account`, and the unrelated stack `c`.
+/// Creates stack `z`, which manages the SSM parameter `name` and stack `b`, which looks it up in
+/// `reader_account`. Stack `c` is unrelated. `z` sorts last, so that alphabetical order can't be
+/// mistaken for apply order.
 fn with_parameter(reader_account: &str, name: &str) -> Example {
     let workspace = Example::empty();
     let parameter = |keyword: &str| {
@@ -32,39 +38,42 @@ fn with_parameter(reader_account: &str, name: &str) -> Example {
             }}
         "#}
     };
-    write_unfetched(&workspace, "z", "\"111122223333\"", &parameter("resource"));
+    write_unfetched(&workspace, "z", SAME_ACCOUNT, &parameter("resource"));
     write_unfetched(&workspace, "b", reader_account, &parameter("data"));
-    write_unfetched(&workspace, "c", "", r#"resource "aws_sqs_queue" "jobs" {}"#);
+    write_unfetched(
+        &workspace,
+        "c",
+        UNKNOWN_ACCOUNT,
+        r#"resource "aws_sqs_queue" "jobs" {}"#,
+    );
     workspace
 }
 
 /// Returns each link in the graph as `CONSUMER OWNER GRADE`.
 fn list_links(workspace: &Example) -> Vec<String> {
     let graph = json(&run(workspace.root(), &["graph", "--format", "json"]));
-    let lines = graph["dependencies"].as_array().unwrap().iter();
-    let describe = |line: &Value| {
+    let links = graph["dependencies"].as_array().unwrap().iter();
+    let describe = |link: &Value| {
         let parts = [
-            &line["reader"],
-            &line["owner"],
-            &line["objects"][0]["grade"],
+            &link["reader"],
+            &link["owner"],
+            &link["objects"][0]["grade"],
         ];
         parts.map(|part| part.as_str().unwrap_or("-")).join(" ")
     };
-    lines.map(describe).collect()
+    links.map(describe).collect()
 }
 
 #[test]
-fn link_grade_depends_on_whether_the_account_and_name_are_known() {
+fn dependency_by_name_is_definite_only_if_the_account_and_name_are_known() {
     for (account, name, expected) in [
-        ("\"111122223333\"", "/shop/db", &["b z named"][..]),
-        ("", "/shop/db", &["b z possible"]),
-        ("\"111122223333\"", "/${var.env}/db", &["b z possible"]),
-        (
-            "\"111122223333\"",
-            "/${terraform.workspace}/db",
-            &["b z named"],
-        ),
-        ("\"444455556666\"", "/shop/db", &[]),
+        (SAME_ACCOUNT, "/shop/db", &["b z named"][..]),
+        (UNKNOWN_ACCOUNT, "/shop/db", &["b z possible"]),
+        // `var.env` has no value, so it may differ between the stacks.
+        (SAME_ACCOUNT, "/${var.env}/db", &["b z possible"]),
+        // `terraform.workspace` is known to be `default` in both.
+        (SAME_ACCOUNT, "/${terraform.workspace}/db", &["b z named"]),
+        (OTHER_ACCOUNT, "/shop/db", &[]),
     ] {
         assert_eq!(
             list_links(&with_parameter(account, name)),
@@ -76,7 +85,7 @@ fn link_grade_depends_on_whether_the_account_and_name_are_known() {
 
 #[test]
 fn a_stack_that_creates_an_object_is_ordered_before_its_consumer() {
-    let workspace = with_parameter("", "/shop/db");
+    let workspace = with_parameter(UNKNOWN_ACCOUNT, "/shop/db");
     // Each line of the output is a group of stacks that can be applied in parallel.
     let done = run(workspace.root(), &["affected", "--order", "b", "c", "z"]);
     assert_eq!((done.code, done.out.as_str()), (Some(0), "c z\nb\n"));
@@ -84,19 +93,20 @@ fn a_stack_that_creates_an_object_is_ordered_before_its_consumer() {
 
 #[test]
 fn affected_includes_linked_stacks_only_with_the_dependents_flag() {
-    let workspace = with_parameter("", "/shop/db");
+    let workspace = with_parameter(UNKNOWN_ACCOUNT, "/shop/db");
     let list = |arguments: &[&str]| run(workspace.root(), &[&["affected"], arguments].concat());
     assert_eq!(list(&["z"]).out, "z\n");
     assert_eq!(list(&["--dependents", "z"]).out, "b\nz\n");
     assert_eq!(list(&["--dependents", "b"]).out, "b\n");
     let report = json(&list(&["--dependents", "--format", "json", "z"]));
-    let flags = [0, 1].map(|at| report["stacks"][at]["is_dependent"].clone());
-    assert_eq!(flags, [true, false]);
+    // `b` is only listed because it depends on `z`.
+    let is_dependent = [0, 1].map(|at| report["stacks"][at]["is_dependent"].clone());
+    assert_eq!(is_dependent, [true, false]);
 }
 
 #[test]
-fn explain_shows_both_ends_of_a_link_with_its_grade() {
-    let workspace = with_parameter("\"111122223333\"", "/shop/db");
+fn explain_shows_a_dependency_by_name_for_both_consumer_and_owner() {
+    let workspace = with_parameter(SAME_ACCOUNT, "/shop/db");
     let text = run(workspace.root(), &["explain", "b"]).out;
     assert!(
         text.contains("data.aws_ssm_parameter.db uses aws_ssm_parameter.db by name"),
@@ -106,13 +116,13 @@ fn explain_shows_both_ends_of_a_link_with_its_grade() {
         workspace.root(),
         &["explain", "--format", "json", "z/aws_ssm_parameter.db"],
     ));
-    let user = json!({ "stack": "b", "address": "data.aws_ssm_parameter.db", "attributes": ["name"], "grade": "named" });
-    assert_eq!(report["resources"][0]["used_by"], json!([user]));
+    let consumer = json!({ "stack": "b", "address": "data.aws_ssm_parameter.db", "attributes": ["name"], "grade": "named" });
+    assert_eq!(report["resources"][0]["used_by"], json!([consumer]));
 }
 
 #[test]
-fn links_in_both_directions_are_not_reported_as_a_cycle() {
-    let workspace = with_parameter("\"111122223333\"", "/shop/db");
+fn stacks_that_look_up_parameters_from_each_other_are_not_reported_as_a_cycle() {
+    let workspace = with_parameter(SAME_ACCOUNT, "/shop/db");
     workspace.write(
         "b/more.tf",
         indoc! {r#"

@@ -1,5 +1,6 @@
-//! Tests that `check` stays usable in a repository with many findings, by grouping them into one
-//! report per object and by supporting baselines.
+//! Tests that `check` stays usable in a repository with many findings. When several stacks manage
+//! one bucket, each has a finding, but reports show and count them as a single problem. A baseline
+//! file can suppress the findings that are already known.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::states::bucket;
@@ -30,7 +31,7 @@ fn workspace(buckets: &[(&str, usize)]) -> Example {
 }
 
 #[test]
-fn text_reports_a_duplicate_once_for_all_its_stacks() {
+fn text_output_reports_a_duplicate_once_for_all_its_stacks() {
     let example = workspace(&[("logs", 2)]);
     let out = run(example.root(), &["check"]).out;
     let (report, summary) = out.split_once("\n\n").unwrap();
@@ -58,7 +59,8 @@ fn text_reports_a_duplicate_once_for_all_its_stacks() {
 }
 
 #[test]
-fn text_shows_three_locations_and_counts_the_others() {
+fn text_output_shows_at_most_three_locations_of_a_duplicate() {
+    // Each case is the number of stacks, the path to check, and the note about omitted locations.
     for (stacks, path, omitted) in [
         (3, ".", None),
         (27, ".", Some("and 24 more locations")),
@@ -67,20 +69,21 @@ fn text_shows_three_locations_and_counts_the_others() {
         let out = run(workspace(&[("logs", stacks)]).root(), &["check", path]).out;
         assert_eq!(out.matches("error[").count(), 1, "{out}");
         assert_eq!(out.matches("--> ").count(), 3, "{out}");
-        assert_eq!(
-            out.lines()
-                .map(|it| it.trim_start_matches([' ', '=']))
-                .find(|it| it.starts_with("and "))
-                .and_then(|it| it.split([';', '(']).next().map(str::trim_end)),
-            omitted
-        );
+        // Extract "and N more locations", without the rest of its line.
+        let more_locations = out
+            .lines()
+            .map(|it| it.trim_start_matches([' ', '=']))
+            .find(|it| it.starts_with("and "))
+            .and_then(|it| it.split([';', '(']).next().map(str::trim_end));
+        assert_eq!(more_locations, omitted);
     }
 }
 
 #[test]
-fn text_names_the_stacks_that_share_a_block() {
+fn text_output_names_the_stacks_that_share_a_resource_block() {
     let example = workspace(&[("logs", 1)]);
     let state = example.read("logs00/terraform.tfstate");
+    // The Terraform workspace `blue` is a second stack with the same configuration and bucket.
     example.write("logs00/terraform.tfstate.d/blue/terraform.tfstate", state);
     let out = run(example.root(), &["check"]).out;
     assert!(
@@ -89,10 +92,13 @@ fn text_names_the_stacks_that_share_a_block() {
     );
 }
 
+/// GitHub only shows the first 10 annotations, so one large duplicate must not crowd out the
+/// others.
 #[test]
 fn github_annotations_cover_each_duplicate_once_before_repeating_any() {
     let example = workspace(&[("a", 3), ("b", 2)]);
     let out = run(example.root(), &["check", "--format", "github"]).out;
+    // Take the directory from each `::error file=DIRECTORY/main.tf,…` line.
     let stacks: Vec<_> = out
         .lines()
         .filter_map(|line| line.split(['=', '/']).nth(1))
@@ -124,6 +130,7 @@ fn a_baseline_hides_known_findings_only() {
         (written.code, &*written.err),
         (Some(0), "wrote 1 problem to known.json\n")
     );
+    // The baseline identifies a finding by the same fingerprint as SARIF.
     let sarif = json(&run(example.root(), &["check", "--format", "sarif"]));
     let fingerprint = &sarif["runs"][0]["results"][0]["partialFingerprints"]["gantrycdFinding/v1"];
     assert!(
@@ -131,6 +138,7 @@ fn a_baseline_hides_known_findings_only() {
             .read("known.json")
             .contains(fingerprint.as_str().unwrap())
     );
+    // Returns the exit code, and the stacks with findings that the baseline doesn't suppress.
     let check = || {
         let done = run(
             example.root(),
@@ -147,6 +155,7 @@ fn a_baseline_hides_known_findings_only() {
     };
     example.write("logs00/main.tf", format!("# moves the block\n\n{BLOCK}"));
     assert_eq!(check(), (Some(0), vec![]));
+    // A third stack starts managing the bucket, and only its finding is new.
     add_stacks(&example, "logs", 3);
     assert_eq!(check(), (Some(1), vec!["logs02".into()]));
     run(example.root(), &["check", "--write-baseline", "known.json"]);
@@ -154,7 +163,7 @@ fn a_baseline_hides_known_findings_only() {
 }
 
 #[test]
-fn a_baseline_that_cannot_be_used_is_an_error() {
+fn an_unreadable_or_unwritable_baseline_is_an_error() {
     let example = workspace(&[("logs", 2)]);
     example.write("cut.json", r#"{"version": 1, "fingerprints": ["#);
     example.write("newer.json", r#"{"version": 3, "fingerprints": []}"#);
@@ -177,7 +186,9 @@ fn a_baseline_that_cannot_be_used_is_an_error() {
 
 #[test]
 fn a_report_validates_a_limited_number_of_fixes_per_file() {
-    let rows = String::from_iter(
+    // Both stacks have the same 40 buckets in their state, and only `b` declares them. In a
+    // fixture, `#- PATH` starts a file, and a state has one `ADDRESS arn=ARN` line per resource.
+    let state = String::from_iter(
         (0..40).map(|n| format!("aws_s3_bucket.b{n} arn=arn:aws:s3:::logs-{n}\n")),
     );
     let blocks =
@@ -186,11 +197,11 @@ fn a_report_validates_a_limited_number_of_fixes_per_file() {
         #- a/main.tf
         provider "aws" {{}}
         #- a/terraform.tfstate
-        {rows}#- b/main.tf
+        {state}#- b/main.tf
         {blocks}#- b/terraform.tfstate
-        {rows}"#});
+        {state}"#});
     let snapshot = fixture.snapshot();
-    // Only 32 fixes per file are validated, which leaves 8 of these 40.
+    // Validating a fix is expensive, so a report only tries 32 per file. That leaves 8 of these 40.
     let findings = gantrycd_checks::run(&snapshot, &Default::default());
     assert_eq!(
         gantrycd_checks::list_fixes(&snapshot, &findings).untried_count,

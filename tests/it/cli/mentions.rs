@@ -1,5 +1,9 @@
-//! Tests how mentions (IDs of other objects found in a resource's attributes) are cached. Only
-//! their hashes may be stored, and the cached state must not depend on passwords.
+//! Tests that our caches don't leak values from state. To find dependencies between stacks, we
+//! record *mentions*: the IDs and names of other objects that appear in a resource's attributes.
+//! Only their hashes may be stored, and never the hash of a password.
+//!
+//! There are two caches. `import-state` saves a stack's *cached state* in `.gantrycd/state`, and
+//! `check` caches the local state files that it has parsed under `$XDG_CACHE_HOME`.
 
 use std::fs;
 use std::path::Path;
@@ -65,36 +69,37 @@ fn read_all_files(path: &Path) -> String {
 }
 
 #[test]
-fn mentioned_ids_are_only_stored_as_hashes() {
+fn ids_found_in_state_attributes_are_cached_only_as_hashes() {
     let (workspace, cache) = (workspace_with_cached_state(), Example::empty());
+    // Add a stack with a local state file, and run `check` with the parse cache turned on. Files
+    // are only cached once they are no longer brand new.
     workspace.write("local/terraform.tfstate", state().replace(":web", ":local"));
     wait_until_cacheable();
     let mut check = binary(workspace.root(), &["check"]);
     check.env_remove("GANTRYCD_LS_NO_CACHE");
-    assert!(
-        check
-            .env("XDG_CACHE_HOME", cache.root())
-            .output()
-            .unwrap()
-            .status
-            .success()
-    );
+    check.env("XDG_CACHE_HOME", cache.root());
+    assert!(check.output().unwrap().status.success());
 
+    // `export` leaves out mentions altogether.
     let exported = run(workspace.root(), &["export", "--format", "json"]).out;
     assert!(!exported.contains("kms_key_arn"), "{exported}");
-    let stored = [&workspace.path(".gantrycd"), cache.root()].map(read_all_files);
-    assert!(stored[1].contains("function:local"));
-    for text in stored {
+
+    let cached_state = read_all_files(&workspace.path(".gantrycd"));
+    let parse_cache = read_all_files(cache.root());
+    assert!(parse_cache.contains("function:local"));
+    // Both caches name the attribute that contains a mention, but not its value.
+    for text in [cached_state, parse_cache] {
         assert!(text.contains("kms_key_arn"));
         for value in ["not-a-real-secret", "name-of-a-person", "mentioned-key"] {
             assert!(!text.contains(value), "{value} in {text}");
         }
     }
-    let inventory: Value = workspace.read(".gantrycd/state/web.json").parse().unwrap();
-    let mentions = inventory["resources"][0]["mentions"].as_array().unwrap();
+    let cached: Value = workspace.read(".gantrycd/state/web.json").parse().unwrap();
+    let mentions = cached["resources"][0]["mentions"].as_array().unwrap();
     let mut attributes =
         Vec::from_iter(mentions.iter().map(|it| it["attribute"].as_str().unwrap()));
     attributes.sort_unstable();
+    // The policy mentions both the key and the user.
     assert_eq!(
         attributes,
         ["environment", "kms_key_arn", "policy", "policy"]
@@ -102,9 +107,9 @@ fn mentioned_ids_are_only_stored_as_hashes() {
 }
 
 #[test]
-fn older_cached_state_without_mentions_is_usable_but_flagged_for_refresh() {
+fn state_cached_by_an_older_release_is_usable_but_flagged_for_refresh() {
     let workspace = workspace_with_cached_state();
-    let check = || {
+    let check_coverage = || {
         let done = run(
             workspace.root(),
             &["check", "--require-states", "--format", "json"],
@@ -119,14 +124,18 @@ fn older_cached_state_without_mentions_is_usable_but_flagged_for_refresh() {
         let errors = refresh.env("PATH", "").output().unwrap().stderr;
         errors.starts_with(b"[1/1] web: ")
     };
-    assert_eq!((check()["gaps"].take(), is_refreshed()), (json!([]), false));
+    // `gaps` lists what couldn't be checked.
+    assert_eq!(
+        (check_coverage()["gaps"].take(), is_refreshed()),
+        (json!([]), false)
+    );
 
-    // Make the cached state look like that of an older release, whose `facts` didn't include
-    // mentions.
+    // Make the cached state look like that of an older release, whose `facts` (the kinds of data
+    // that it recorded) didn't include mentions. The checksum would no longer match, so drop it.
     let path = ".gantrycd/state/web.json";
-    let mut inventory: Value = workspace.read(path).parse().unwrap();
-    inventory["checksum"].take();
-    inventory["facts"] = json!([
+    let mut cached: Value = workspace.read(path).parse().unwrap();
+    cached["checksum"].take();
+    cached["facts"] = json!([
         "ids",
         "lifecycle",
         "outputs",
@@ -134,8 +143,8 @@ fn older_cached_state_without_mentions_is_usable_but_flagged_for_refresh() {
         "fallback-ids",
         "overlaps"
     ]);
-    workspace.write(path, inventory.to_string());
-    let coverage = check();
+    workspace.write(path, cached.to_string());
+    let coverage = check_coverage();
     assert_eq!(coverage["compared"], 1);
     assert_eq!(coverage["gaps"][0]["reason"], "unknown-uses");
     assert_eq!(
@@ -149,7 +158,8 @@ fn older_cached_state_without_mentions_is_usable_but_flagged_for_refresh() {
 /// Returns a state with `password` in 19 resources, wherever it is marked as sensitive or sits in
 /// an attribute that typically holds secrets.
 fn state_with_password(password: &str) -> String {
-    let mark = |name: &str| json!([[{"type": "get_attr", "value": name}]]);
+    let sensitive = |name: &str| json!([[{"type": "get_attr", "value": name}]]);
+    // This is how state stores an attribute that can have any type.
     let dynamic = |value: Value| json!({"value": value, "type": "dynamic"});
     let environment = json!([{"environment": [{"name": "DB_PASSWORD", "value": password}]}]);
     let vpc = "arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0123abcd";
@@ -159,7 +169,8 @@ fn state_with_password(password: &str) -> String {
     });
     let header = json!([{"name": "X-Origin-Id", "value": password}]);
     let values = json!({"clientId": password}).to_string();
-    // Each entry is a resource type, its attributes and its `sensitive_attributes`.
+    // Each entry is a resource type, its attributes and its `sensitive_attributes`. Where nothing
+    // is marked, the password has to be recognized by the resource type or by where it appears.
     let instances = [
         (
             "aws_lambda_function",
@@ -184,7 +195,7 @@ fn state_with_password(password: &str) -> String {
         (
             "helm_release",
             json!({"values": [format!("clientId: {password}")], "metadata": {"values": values}}),
-            mark("values"),
+            sensitive("values"),
         ),
         (
             "aws_db_instance",
@@ -194,7 +205,7 @@ fn state_with_password(password: &str) -> String {
         (
             "aws_db_instance",
             json!({"identifier": "shop", "db_name": password}),
-            mark("db_name"),
+            sensitive("db_name"),
         ),
         (
             "aws_lambda_function",
@@ -204,7 +215,7 @@ fn state_with_password(password: &str) -> String {
         (
             "aws_lambda_function",
             json!({"environment": [{"variables": {"TABLE": password}}]}),
-            mark("environment"),
+            sensitive("environment"),
         ),
         (
             "aws_ecs_task_definition",
@@ -249,7 +260,7 @@ fn state_with_password(password: &str) -> String {
         (
             "terraform_data",
             json!({"input": dynamic(json!(password)), "output": dynamic(json!(password))}),
-            mark("input"),
+            sensitive("input"),
         ),
         (
             "terraform_data",
@@ -278,8 +289,8 @@ fn state_with_password(password: &str) -> String {
 
 /// If every password produces the same cached state, nobody can use that file to confirm a guess.
 #[test]
-fn cached_state_does_not_depend_on_passwords() {
-    let store = |password| {
+fn cached_state_is_identical_whatever_the_passwords_are() {
+    let cache_resources = |password| {
         let workspace = Example::empty();
         workspace.write(
             "web/main.tf",
@@ -292,13 +303,13 @@ fn cached_state_does_not_depend_on_passwords() {
         workspace.write("saved", state_with_password(password));
         let done = run(workspace.root(), &["import-state", "web", "saved"]);
         assert_eq!(done.code, Some(0), "{done:?}");
-        let inventory: Value = workspace.read(".gantrycd/state/web.json").parse().unwrap();
-        inventory["resources"].as_array().unwrap().clone()
+        let cached: Value = workspace.read(".gantrycd/state/web.json").parse().unwrap();
+        cached["resources"].as_array().unwrap().clone()
     };
-    let first = store("hunter-2");
+    let first = cache_resources("hunter-2");
     assert_eq!(first.len(), 19);
     for password in ["Summer2026", "letmein", "48213907", "pass_word.1"] {
-        for (expected, found) in first.iter().zip(store(password)) {
+        for (expected, found) in first.iter().zip(cache_resources(password)) {
             assert_eq!(*expected, found, "{password}");
         }
     }

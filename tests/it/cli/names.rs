@@ -1,6 +1,10 @@
 //! Tests that names with special characters aren't interpreted as markup or commands, in the output
-//! of any command or in the editor. `AWKWARD_NAMES` contains Markdown, terminal escape codes and CI
-//! commands. One name has `BREAK` after a newline, so that word must appear but never start a line.
+//! of any command or in the editor.
+//!
+//! `AWKWARD_NAMES` contains Markdown, HTML, a Mermaid directive, terminal escape codes and CI
+//! commands. The workspace uses each as a directory, tag, resource name, output and so on. One name
+//! has the word `BREAK` after a newline. Finding `BREAK` in the output therefore proves that names
+//! were printed, and finding it at the start of a line means that the newline wasn't escaped.
 #![cfg(unix)]
 
 use std::collections::BTreeSet;
@@ -19,8 +23,9 @@ use serde_json::{Value, json};
 
 use crate::cli::{binary, run, take_warning};
 
-/// The upstream stack. In these templates, `NAME` is replaced with a quoted awkward name, and
-/// `STATE` with the path to the upstream stack's state.
+/// The upstream stack, which puts a name in every place that a finding or hover may quote. In these
+/// templates, `NAME` is replaced with a quoted awkward name, and `STATE` with the path to the
+/// upstream stack's state.
 const OWNER: &str = indoc! {r#"
     terraform {
       backend "local" {}
@@ -126,8 +131,10 @@ fn workspace() -> (Example, Vec<String>) {
         example.write(&format!("{name}-unreadable/main.tf"), format!("a = {name}"));
     }
     let names = Vec::from_iter(AWKWARD_NAMES.iter().map(|name| string_literal(name)));
-    let (name, names) = (&names[1], names.join(", "));
-    let globs = format!(r#"[{name}, "a`[Z](e.example)"]"#);
+    // Also use the names in our own settings and in the GitHub settings, partly in invalid places
+    // so that error messages quote them.
+    let (markdown_name, names) = (&names[1], names.join(", "));
+    let globs = format!(r#"[{markdown_name}, "a`[Z](e.example)"]"#);
     write(
         "gantrycd.hcl".into(),
         formatdoc! {"
@@ -139,7 +146,7 @@ fn workspace() -> (Example, Vec<String>) {
     );
     write(
         ".github/settings.hcl".into(),
-        format!("variables = [{{ name = \"REALM\", value = {name} }}, {names}]\n"),
+        format!("variables = [{{ name = \"REALM\", value = {markdown_name} }}, {names}]\n"),
     );
     (example, files)
 }
@@ -148,6 +155,7 @@ fn workspace() -> (Example, Vec<String>) {
 fn output(example: &Example, arguments: &[&str]) -> String {
     let mut command = binary(example.root(), arguments);
     let output = command.env("PATH", example.path("none")).output().unwrap();
+    // A panic exits with 101.
     assert_ne!(output.status.code(), Some(101), "{output:?}");
     String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
 }
@@ -211,10 +219,12 @@ fn special_characters_are_escaped_in_the_output_of_every_command() {
 fn names_cannot_inject_ci_commands_into_junit_or_github_reports() {
     let (example, _) = workspace();
     let junit = output(&example, &["check", "--format", "junit"]);
+    // The `[` is escaped, so that CI doesn't see an `##[error]` command.
     assert!(junit.contains("##&#91;error]"), "{junit}");
     assert_no_commands(&junit);
     let annotations = run(example.root(), &["check", "--format", "github"]).out;
     assert!(annotations.contains("BREAK"), "{annotations}");
+    // Each line must be one of our own annotations, with no second command inside.
     for line in annotations.lines() {
         let (command, rest) = line.split_once(" file=").unwrap();
         assert!(["::error", "::warning", "::notice"].contains(&command));
@@ -233,15 +243,18 @@ fn names_cannot_inject_markup_into_the_markdown_report() {
     ) {
         match event {
             Event::Start(Tag::Heading { .. }) => headings += 1,
+            // Outside inline code, GitHub would turn these into mentions, references or links.
             Event::Text(text) => assert!(
                 !text.contains(['@', '#', '`']) && !text.contains("www."),
                 "{text}"
             ),
+            // The only HTML is our own collapsible section.
             Event::Html(html) => {
-                let fold = html.replace(char::is_numeric, "");
+                let without_count = html.replace(char::is_numeric, "");
                 let tags = ["<details><summary> findings</summary>", "</details>"];
-                assert!(tags.contains(&fold.trim()), "{html}");
+                assert!(tags.contains(&without_count.trim()), "{html}");
             }
+            // The report uses these elements itself. Any other must have come from a name.
             Event::Start(Tag::Paragraph | Tag::List(None) | Tag::Item | Tag::Strong)
             | Event::Start(Tag::HtmlBlock)
             | Event::Code(_)
@@ -249,6 +262,7 @@ fn names_cannot_inject_markup_into_the_markdown_report() {
             other => panic!("{other:?} in:\n{markdown}"),
         }
     }
+    // More headings than the report's own would mean that a `# Z` line in a name became one.
     assert!(markdown.contains("BREAK") && headings <= 3, "{markdown}");
 }
 
@@ -257,6 +271,7 @@ fn explain_accepts_stack_names_with_special_characters() {
     let (example, _) = workspace();
     let status = crate::cli::json(&run(example.root(), &["status", "--format", "json"]));
     let stacks = status["stacks"].as_array().unwrap();
+    // Try every stack if slow tests are on, and otherwise every fifth.
     for stack in stacks.iter().step_by(full_or(1, 5)) {
         let name = stack["name"].as_str().unwrap();
         let explained = run(example.root(), &["explain", "--", name]);
@@ -281,6 +296,7 @@ fn json_output_preserves_names_exactly() {
 fn names_cannot_inject_mermaid_directives() {
     let (example, _) = workspace();
     let graph = run(example.root(), &["graph", "--format", "mermaid"]).out;
+    // One name contains the directive `%%{init: {}}%%`.
     assert!(graph.contains("init") && !graph.contains("%%"), "{graph}");
 }
 
@@ -307,6 +323,7 @@ fn assert_plain_markdown(markdown: &str) -> Vec<String> {
                     "{markdown}"
                 );
             }
+            // Hovers use these elements themselves. Any other must have come from a name.
             Event::Start(
                 Tag::Paragraph
                 | Tag::List(None)
@@ -347,6 +364,10 @@ fn special_characters_are_escaped_in_hovers_completions_and_labels() {
         .start();
     let graph = editor.execute("gantrycd.showGraph", json!([{ "open": false }]));
     assert!(graph.is_ok(), "{graph:?}");
+
+    // Open every file, and collect its hovers and its labels (inlay hints, code lenses and
+    // symbols). `descriptions` counts the completions that show an awkward name as an output's
+    // description.
     let (mut hovers, mut descriptions, mut labels) = (Vec::new(), 0, Vec::new());
     for file in files {
         let (text, path) = (example.read(&file), example.path(&file));
@@ -362,6 +383,7 @@ fn special_characters_are_escaped_in_hovers_completions_and_labels() {
             for item in completions["items"].as_array().into_iter().flatten() {
                 if item["label"] == "described" {
                     let lines = item["documentation"]["value"].as_str().unwrap();
+                    // A description may have several lines, so here `BREAK` may start one.
                     assert_plain_markdown(&lines.replace("BREAK", "Its own line"));
                     descriptions += 1;
                 }
@@ -370,39 +392,42 @@ fn special_characters_are_escaped_in_hovers_completions_and_labels() {
         // No file is as long as 99 lines, so this range covers all of it.
         let whole = json!({ "textDocument": document, "range": range([0, 0, 99, 0]) });
         let hints = editor.request("textDocument/inlayHint", whole.clone());
-        labels.extend(members(&hints, "/label"));
+        labels.extend(strings_at(&hints, "/label"));
         let lenses = editor.request("textDocument/codeLens", whole);
         for lens in lenses.as_array().into_iter().flatten() {
             let lens = editor.request("codeLens/resolve", lens.clone());
-            labels.extend(members(&json!([lens]), "/command/title"));
+            labels.extend(strings_at(&json!([lens]), "/command/title"));
         }
     }
     let symbols = editor.request("workspace/symbol", json!({ "query": "BREAK" }));
-    labels.extend(members(&symbols, "/name"));
+    labels.extend(strings_at(&symbols, "/name"));
 
+    // Each fragment identifies a kind of hover, so that all of them are known to be covered.
     for kind in [
-        "Also managed",
-        "\n- ",
-        "reads the state",
-        "malformed",
-        "ordinary comment",
-        "Workflows",
-        "Not reported in",
+        "Also managed",     // A duplicate.
+        "\n- ",             // A list.
+        "reads the state",  // A `terraform_remote_state` block.
+        "malformed",        // An invalid realm tag.
+        "ordinary comment", // An invalid ignore comment.
+        "Workflows",        // A GitHub variable or environment.
+        "Not reported in",  // A check with `exclude` in `gantrycd.hcl`.
     ] {
         assert!(hovers.iter().any(|hover| hover.contains(kind)), "{kind}");
     }
+    // Every name appears in some hover, as inline code.
     let code = BTreeSet::from_iter(hovers.iter().flat_map(|it| assert_plain_markdown(it)));
     assert_eq!(descriptions, AWKWARD_NAMES.len());
     for name in AWKWARD_NAMES {
         assert!(code.contains(&escape_control_characters(name)), "{name:?}");
     }
+    // Labels are plain text, so only control characters matter there.
     assert!(labels.iter().any(|label| label.contains("BREAK")));
     labels.retain(|label| label.contains(char::is_control));
     assert_eq!(labels, [""; 0]);
 }
 
 /// Returns the string at a JSON pointer in each item of `list`.
-fn members(list: &Value, pointer: &str) -> Vec<String> {
+fn strings_at(list: &Value, pointer: &str) -> Vec<String> {
     let items = list.as_array().into_iter().flatten();
     let texts = items.map(|item| item.pointer(pointer).unwrap().as_str().unwrap());
     texts.map(str::to_owned).collect()
@@ -413,27 +438,35 @@ fn members(list: &Value, pointer: &str) -> Vec<String> {
 fn names_cannot_inject_command_links_into_notifications() {
     const LINK: &str = "[Z](command:z)";
     let example = Example::empty();
-    example.write(
-        &format!("{LINK}/main.tf"),
-        READER.split("data").next().unwrap(),
-    );
+    let backend = indoc! {r#"
+        terraform {
+          backend "s3" {}
+        }
+    "#};
+    example.write(&format!("{LINK}/main.tf"), backend);
     let mut editor = TestEditor::builder(example.root())
         .env("PATH", example.path("none"))
         .settings(json!({ "checks": { LINK: "off" } }))
         .start();
-    let mistake = take_warning(&mut editor);
-    let unknown = editor
+    let invalid_setting = take_warning(&mut editor);
+    let unknown_subject = editor
         .execute("gantrycd.explain", json!([{ "subject": LINK }]))
         .unwrap();
-    let refused = editor
+    let unknown_stack = editor
         .execute(
             "gantrycd.refresh",
             json!([{ "stacks": [format!("no{LINK}")] }]),
         )
         .unwrap_err();
     editor.execute("gantrycd.refresh", json!([{}])).unwrap();
-    let failure = take_warning(&mut editor);
-    for message in [mistake, unknown.to_string(), refused.to_string(), failure] {
+    let failed_refresh = take_warning(&mut editor);
+    for message in [
+        invalid_setting,
+        unknown_subject.to_string(),
+        unknown_stack.to_string(),
+        failed_refresh,
+    ] {
+        // The inserted space keeps the text from being a link.
         assert!(message.contains("[Z] (command:z)"), "{message}");
         assert!(!message.contains(LINK), "{message}");
     }

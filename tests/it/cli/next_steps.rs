@@ -1,5 +1,5 @@
-//! Tests that commands don't leave the user at a dead end, but say what is missing and what to do
-//! next.
+//! Tests that when a stack can't be fully analyzed, commands say what is missing and what to do
+//! next. Also tests that `status` hides credentials, and that `check` groups dependency cycles.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::terraform::write_files;
@@ -14,6 +14,7 @@ fn workspace(files: &str) -> Example {
     workspace
 }
 
+/// Returns a complete S3 backend with this state key.
 fn backend(key: &str) -> String {
     formatdoc! {r#"
         terraform {{
@@ -39,11 +40,11 @@ fn reader(name: &str, key: &str) -> String {
 fn status_suggests_the_next_step_for_each_stack() {
     let workspace = workspace(&formatdoc! {r#"
         #- complete/main.tf
-        {0}
+        {backend}
         #- done/terraform.tfstate
         {{"version": 4, "resources": []}}
         #- envs/main.tf
-        {0}locals {{ name = terraform.workspace }}
+        {backend}locals {{ name = terraform.workspace }}
         #- it's local/main.tf
         provider "aws" {{}}
         resource "aws_vpc" "v" {{}}
@@ -58,8 +59,10 @@ fn status_suggests_the_next_step_for_each_stack() {
             workspaces {{ tags = ["t"] }}
           }}
         }}
-    "#, backend("k")});
+    "#, backend = backend("k")});
     let status = run(workspace.root(), &["status"]).out;
+    // `tagged` needs the same advice as `envs`, so it is listed below it instead of on its own
+    // line.
     assert!(status.contains("--all-workspaces`\n  same for 1 more stack:\n    tagged\n"));
     // Keep only the advice on each stack's line. The stack `done` has state, so it needs none.
     let steps = status
@@ -106,6 +109,7 @@ fn status_omits_credentials_from_backend_addresses() {
             "https://u:SECRET@h.test/a?token=SECRET",
             Some("http:h.test/a"),
         ),
+        // With a `/` in the password, it is unclear where the host starts, so nothing is shown.
         ("http", "address", "https://u:SECRET/x@h.test/a", None),
         (
             "pg",
@@ -129,8 +133,9 @@ fn status_omits_credentials_from_backend_addresses() {
     }
 }
 
+/// Atmos is a Terraform wrapper whose configuration we can't read, so `refresh` wouldn't help.
 #[test]
-fn atmos_users_are_told_to_import_state_and_the_suggested_command_works() {
+fn commands_recommend_import_state_in_an_atmos_repository() {
     let workspace = workspace(indoc! {r#"
         #- atmos.yaml
         #- stacks/dev.yaml
@@ -157,31 +162,20 @@ fn atmos_users_are_told_to_import_state_and_the_suggested_command_works() {
     let affected = run(workspace.root(), &["affected", "stacks/dev.yaml"]);
     assert!(affected.err.contains("Use Atmos to find"), "{affected:?}");
 
-    assert!(
-        run(workspace.root(), &["status"])
-            .out
-            .contains("import-state components/vpc@NAME FILE")
-    );
-    assert_eq!(
-        run(
-            workspace.root(),
-            &["import-state", "components/vpc@dev", "pulled.txt"]
-        )
-        .code,
-        Some(0)
-    );
-    assert!(
-        !run(workspace.root(), &["check"])
-            .out
-            .contains("there is no state for")
-    );
+    // Following the advice from `status` gives the stack its state.
+    let status = run(workspace.root(), &["status"]).out;
+    assert!(status.contains("import-state components/vpc@NAME FILE"));
+    let import = ["import-state", "components/vpc@dev", "pulled.txt"];
+    assert_eq!(run(workspace.root(), &import).code, Some(0));
+    let checked = run(workspace.root(), &["check"]).out;
+    assert!(!checked.contains("there is no state for"));
 }
 
 #[test]
 fn affected_warns_about_configuration_files_that_no_stack_uses() {
     let workspace = workspace(&formatdoc! {r#"
         #- app/main.tf
-        {}variable "kind" {{}}
+        {backend}variable "kind" {{}}
         module "m" {{ source = "../modules/${{var.kind}}" }}
         #- app/prod.conf
         key = "x"
@@ -189,9 +183,11 @@ fn affected_warns_about_configuration_files_that_no_stack_uses() {
         size = 2
         #- modules/queue/main.tf
         resource "aws_sqs_queue" "q" {{}}
-    "#, backend("app")});
+    "#, backend = backend("app")});
     // Each case is a changed file, the affected stacks, and part of the warning if one is expected.
     for (file, stacks, advice) in [
+        // No stack is known to load these, so the warning names the setting or tool that may be
+        // missing.
         ("env/prod.tfvars", "", "`var_files`"),
         ("env/deleted.tfvars.json", "", "`var_files`"),
         ("app/prod.conf", "", "`backend_files`"),
@@ -199,19 +195,22 @@ fn affected_warns_about_configuration_files_that_no_stack_uses() {
         ("env/deleted/backend.hcl", "", "`backend_files`"),
         ("live/root.hcl", "", "Terragrunt"),
         ("stack.tm.hcl", "", "Terramate"),
+        // These may belong to `app`: one is in its directory, and its module source is computed.
         ("app/own.tfvars", "app\n", ""),
         ("modules/queue/main.tf", "app\n", ""),
+        // These aren't deployed configuration, so there is nothing to warn about.
         ("README.md", "", ""),
         ("app/tests/a.tftest.hcl", "", ""),
         ("docs/site.yaml", "", ""),
     ] {
         let done = run(workspace.root(), &["affected", file]);
         assert_eq!((done.code, &*done.out), (Some(0), stacks), "{file}");
-        let is_named = done
+        let expects_warning = !advice.is_empty();
+        let has_warning = done
             .err
             .starts_with(&format!("warning: no stack is known to use {file}. "));
         assert!(
-            is_named != advice.is_empty() && done.err.contains(advice),
+            has_warning == expects_warning && done.err.contains(advice),
             "{file}: {done:?}"
         );
     }
@@ -249,14 +248,16 @@ fn explain_and_graph_say_why_a_remote_state_reference_is_unresolved() {
         "{drawn:?}"
     );
     let graph = json(&run(workspace.root(), &["graph", "--format", "json"]));
+    // The reasons are for `db` and `net`, in that order.
     let readers = graph["readers_without_owner"].as_array().unwrap().iter();
     let codes = readers.map(|it| it["reasons"][0]["code"].as_str().unwrap());
     assert_eq!(Vec::from_iter(codes), ["no-stack", "unknown-address"]);
 }
 
 #[test]
-fn text_reports_each_group_of_cyclic_stacks_once() {
+fn text_output_reports_each_group_of_cyclic_stacks_once() {
     let workspace = Example::empty();
+    // Within each group, every stack reads the state of all the others.
     for group in [&["a", "b", "c"][..], &["x", "y"]] {
         for name in group {
             let readers = group

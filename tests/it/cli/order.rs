@@ -1,6 +1,8 @@
 //! Tests for apply order, as reported by `check --before-apply`, `affected --order` and the
 //! Markdown summary. `affected --order` prints one *wave* per line, which is a group of stacks that
 //! can be applied in parallel.
+//!
+//! Every test starts from [`deleted_zone`], where stack `dns` must wait for stack `web`.
 
 use gantrycd_support::example::Example;
 use indoc::indoc;
@@ -9,6 +11,7 @@ use serde_json::Value;
 use super::{Run, json, run};
 
 const AWS: &str = "registry.terraform.io/hashicorp/aws";
+/// The title of the `apply-order` finding in stack `dns`.
 const TITLE: &str = "Apply stack `web` first: it still uses this zone";
 /// Makes a stack depend on `dns` by reading its state.
 const READER: &str = indoc! {r#"
@@ -72,28 +75,32 @@ fn deleted_zone() -> Example {
 
 /// Runs `command`, and asserts that it exits with `code`.
 #[track_caller]
-fn expect(workspace: &Example, command: &str, code: i32) -> Run {
+fn run_expecting(workspace: &Example, command: &str, code: i32) -> Run {
     let result = run(workspace.root(), &Vec::from_iter(command.split(' ')));
     assert_eq!(result.code, Some(code), "{result:#?}");
     result
 }
 
 #[test]
-fn before_apply_fails_only_for_the_stack_that_must_wait() {
+fn before_apply_flag_fails_only_for_a_stack_that_must_wait_for_another() {
     let workspace = deleted_zone();
+    // These commands report the order, but pass because none is about to apply `dns`.
     for command in [
         "check",
         "check --plan dns=dns.plan --require-states",
         "check --plan web=web.plan --before-apply",
     ] {
-        assert!(expect(&workspace, command, 0).out.contains(TITLE));
+        assert!(run_expecting(&workspace, command, 0).out.contains(TITLE));
     }
-    expect(&workspace, "check --write-baseline known.json", 0);
-    let known = expect(&workspace, "check --baseline known.json", 0);
+    run_expecting(&workspace, "check --write-baseline known.json", 0);
+    let known = run_expecting(&workspace, "check --baseline known.json", 0);
     assert!(!known.out.contains(TITLE), "{known:#?}");
+
+    // `--before-apply` turns the finding into an error for `dns`. It fails even if only `web` is
+    // checked, if the finding is in a baseline, or if `web` has a plan too.
     let gate = "check --plan dns=dns.plan --before-apply";
     for options in ["", " web", " --baseline known.json", " --plan web=web.plan"] {
-        let failed = expect(&workspace, &format!("{gate}{options} --format json"), 1);
+        let failed = run_expecting(&workspace, &format!("{gate}{options} --format json"), 1);
         let finding = &json(&failed)["findings"][0];
         assert_eq!(
             json!([
@@ -107,34 +114,35 @@ fn before_apply_fails_only_for_the_stack_that_must_wait() {
     }
     // Once `web` has been applied, `dns` no longer has to wait.
     workspace.write("web/terraform.tfstate", state("web", None));
-    assert!(!expect(&workspace, gate, 0).out.contains(TITLE));
-    assert!(
-        expect(&workspace, "check --before-apply", 2)
-            .err
-            .contains("--plan")
-    );
+    assert!(!run_expecting(&workspace, gate, 0).out.contains(TITLE));
+
+    // The flag needs a plan, to know which stack is about to be applied.
+    let without_plan = run_expecting(&workspace, "check --before-apply", 2);
+    assert!(without_plan.err.contains("--plan"));
 }
 
 #[test]
 fn upstream_stacks_are_ordered_first_unless_they_must_wait_for_a_consumer() {
     let workspace = deleted_zone();
+    // `api` only reads the state of `dns`, so it follows `dns` as usual.
     workspace.write("api/main.tf", READER);
     workspace.write("api/terraform.tfstate", state("api", None));
     assert_eq!(
-        expect(&workspace, "affected --order .", 0).out,
+        run_expecting(&workspace, "affected --order .", 0).out,
         "web\ndns\napi\n"
     );
-    let listed = json(&expect(&workspace, "affected --format json .", 0));
+    let listed = json(&run_expecting(&workspace, "affected --format json .", 0));
     let stacks = listed["stacks"].as_array().unwrap().iter();
     let waves = Value::from_iter(stacks.map(|stack| json!([stack["name"], stack["wave"]])));
     assert_eq!(waves, json!([["api", 3], ["dns", 2], ["web", 1]]));
-    let summary = expect(&workspace, "check --format markdown", 0).out;
+    let summary = run_expecting(&workspace, "check --format markdown", 0).out;
     assert!(
         summary.contains("### Apply order\n\n1. `web`\n2. `dns`\n"),
         "{summary}"
     );
 
-    let alone = expect(&workspace, "affected --order dns", 0);
+    // Selecting only `dns` warns that a stack outside the selection has to go first.
+    let alone = run_expecting(&workspace, "affected --order dns", 0);
     assert_eq!(alone.out, "dns\n");
     assert!(
         alone
@@ -143,28 +151,30 @@ fn upstream_stacks_are_ordered_first_unless_they_must_wait_for_a_consumer() {
         "{alone:#?}"
     );
 
+    // Once `web` has deleted its record, the usual order applies.
     workspace.write("web/terraform.tfstate", state("web", None));
     assert_eq!(
-        expect(&workspace, "affected --order .", 0).out,
+        run_expecting(&workspace, "affected --order .", 0).out,
         "dns\napi web\n"
     );
     assert!(
-        !expect(&workspace, "check --format markdown", 0)
+        !run_expecting(&workspace, "check --format markdown", 0)
             .out
             .contains("Apply order")
     );
 }
 
 #[test]
-fn a_saved_plan_can_reverse_the_predicted_order() {
+fn a_saved_plan_overrides_the_apply_order_predicted_from_configuration() {
     let workspace = deleted_zone();
+    // The configuration of `web` keeps the record, whereas its saved plan deletes it.
     let record = "resource \"aws_route53_record\" \"x\" {}\n";
     workspace.write("web/main.tf", format!("{READER}{record}"));
     assert_eq!(
-        expect(&workspace, "affected --order .", 0).out,
+        run_expecting(&workspace, "affected --order .", 0).out,
         "dns\nweb\n"
     );
-    let with_plan = expect(&workspace, "affected --order --plan web=web.plan .", 0);
+    let with_plan = run_expecting(&workspace, "affected --order --plan web=web.plan .", 0);
     assert_eq!(with_plan.out, "web\ndns\n");
 }
 
@@ -178,22 +188,24 @@ fn stacks_that_must_wait_for_each_other_have_no_safe_order() {
     let advice = "stacks `dns` and `web` must wait for each other, so no apply order is safe; \
                   make two changes";
     assert!(
-        expect(&workspace, "affected --order .", 1)
+        run_expecting(&workspace, "affected --order .", 1)
             .err
             .contains(advice)
     );
     assert!(
-        expect(&workspace, "check --format markdown", 1)
+        run_expecting(&workspace, "check --format markdown", 1)
             .out
             .contains(advice)
     );
-    let listed = json(&expect(&workspace, "affected --format json .", 0));
+    // Without `--order`, `affected` succeeds, and only its JSON mentions the cycle.
+    let listed = json(&run_expecting(&workspace, "affected --format json .", 0));
     assert_eq!(listed["order_cycles"], json!([["dns", "web"]]));
-    assert_eq!(expect(&workspace, "affected .", 0).err, "");
+    assert_eq!(run_expecting(&workspace, "affected .", 0).err, "");
 }
 
 #[test]
 fn graph_does_not_show_a_required_apply_order_as_a_breaking_change() {
-    let graph = json(&expect(&deleted_zone(), "graph --format json", 0));
+    let graph = json(&run_expecting(&deleted_zone(), "graph --format json", 0));
+    // These two fields list the breaking changes and the conflicts between stacks.
     assert_eq!([&graph["harms"], &graph["overlaps"]], [&json!([]); 2]);
 }

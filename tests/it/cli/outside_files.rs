@@ -1,5 +1,6 @@
 //! Tests that Terraform and Terragrunt functions can't read or list files outside the repository.
-//! Each call is used as a bucket's name, so the bucket is only compared if the file was read.
+//! Each call is used as a bucket's name. `check` can only compare a bucket with others if it knows
+//! the name, so "Compared N of M" in its summary shows how many calls could read their file.
 
 use std::os::unix::fs::symlink;
 
@@ -21,17 +22,20 @@ const FUNCTIONS: [&str; 8] = [
     r#"fileexists("PLACE/name") ? "planted" : "other""#,
 ];
 
+/// Calls that are only tested in Terraform.
 const TERRAFORM_FUNCTIONS: [&str; 2] = [
     r#"one(fileset("PLACE", "pl*"))"#,
     r#"one(fileset("${abspath("PLACE")}/", "pl*"))"#,
 ];
 
+/// Calls that only exist in Terragrunt.
 const TERRAGRUNT_FUNCTIONS: [&str; 2] = [
     r#"jsondecode(read_tfvars_file("PLACE/values.tfvars")).name"#,
     r#"read_terragrunt_config("PLACE/values.hcl").locals.name"#,
 ];
 
-/// The name and content of the files in each of [`PLACES`].
+/// The name and content of the files in each of [`PLACES`]. The empty file `planted` is there for
+/// `fileset` to match with `pl*`.
 const DATA: [(&str, &str); 4] = [
     ("name", "planted"),
     ("planted", ""),
@@ -45,14 +49,26 @@ const PLACES: [(&str, bool); 5] = [
     ("../inner-link", true),
     ("../../../home", false),
     ("../outer-link", false),
+    // `.git` is off limits too, although it is inside the repository.
     ("../../.git/data", false),
 ];
 
 const STATE: &str = r#"{"version": 4, "serial": 1, "lineage": "a", "resources": []}"#;
 
-/// Creates a repository with the workspace `repository/infra`, and a `home` directory outside it.
-/// The workspace has one symlink that stays inside the repository and one that leaves it.
-fn disk() -> Example {
+/// Creates this layout, in which the directories marked with `*` contain the [`DATA`] files:
+///
+/// ```text
+/// home/ *
+/// repository/
+///   .git/data/ *
+///   data/ *
+///   template            reads the file at `path`
+///   infra/              where the commands run
+///     a/                the stack
+///     inner-link -> ../data
+///     outer-link -> ../../home
+/// ```
+fn create_disk() -> Example {
     let disk = Example::empty();
     for directory in ["home", "repository/data", "repository/.git/data"] {
         for (name, text) in DATA {
@@ -80,19 +96,19 @@ fn buckets(names: &[String]) -> String {
 }
 
 /// Returns all calls in `functions`, with `PLACE` replaced by `place`.
-fn in_place(functions: &[&[&str]], place: &str) -> Vec<String> {
+fn calls_reading(functions: &[&[&str]], place: &str) -> Vec<String> {
     let functions = functions.concat();
     Vec::from_iter(functions.iter().map(|it| it.replace("PLACE", place)))
 }
 
-fn run_in(disk: &Example, arguments: &[&str]) -> Run {
+fn run_in_infra(disk: &Example, arguments: &[&str]) -> Run {
     run(&disk.path("repository/infra"), arguments)
 }
 
 /// Asserts that all `count` buckets are compared if `is_read`. Otherwise none may be, and the
 /// summary must name `reader` as the file that tried to read outside the repository.
 fn assert_coverage(disk: &Example, count: usize, is_read: bool, reader: &str) {
-    let summary = run_in(disk, &["check", "--details"]).out;
+    let summary = run_in_infra(disk, &["check", "--details"]).out;
     let compared = if is_read { count } else { 0 };
     let cause = format!("({reader} reads a file outside the repository)");
     assert!(
@@ -105,9 +121,9 @@ fn assert_coverage(disk: &Example, count: usize, is_read: bool, reader: &str) {
 
 #[test]
 fn terraform_functions_cannot_read_outside_the_repository() {
-    let disk = disk();
+    let disk = create_disk();
     for (place, is_read) in PLACES {
-        let names = in_place(&[&FUNCTIONS, &TERRAFORM_FUNCTIONS], place);
+        let names = calls_reading(&[&FUNCTIONS, &TERRAFORM_FUNCTIONS], place);
         disk.write("repository/infra/a/main.tf", buckets(&names));
         assert_coverage(&disk, names.len(), is_read, "a/main.tf");
     }
@@ -115,9 +131,10 @@ fn terraform_functions_cannot_read_outside_the_repository() {
 
 #[test]
 fn terragrunt_functions_cannot_read_outside_the_repository() {
-    let disk = disk();
+    let disk = create_disk();
     for (place, is_read) in PLACES {
-        let names = in_place(&[&FUNCTIONS, &TERRAGRUNT_FUNCTIONS], place);
+        let names = calls_reading(&[&FUNCTIONS, &TERRAGRUNT_FUNCTIONS], place);
+        // Terragrunt evaluates the calls, and passes the results to the module as `var.names`.
         let inputs = format!("inputs = {{ names = [{}] }}\n", names.join(", "));
         disk.write("repository/infra/a/terragrunt.hcl", inputs);
         let uses = Vec::from_iter((0..names.len()).map(|it| format!("var.names[{it}]")));
@@ -134,9 +151,12 @@ fn terragrunt_functions_cannot_read_outside_the_repository() {
 
 #[test]
 fn fileset_does_not_follow_symlinks_out_of_the_repository() {
-    let disk = disk();
+    let disk = create_disk();
     for (name, is_read) in [("inner", true), ("outer", false)] {
+        // `fileset` searches a directory of the stack, which contains a symlink to `data` or
+        // `home`.
         let link = disk.path(&format!("repository/infra/a/{name}/link"));
+        // Writing a file creates that directory.
         disk.write(&format!("repository/infra/a/{name}/other"), "");
         symlink(format!("../../{name}-link"), link).unwrap();
         let call = format!(r#"basename(one(fileset({name:?}, "**/pl*")))"#);
@@ -147,7 +167,7 @@ fn fileset_does_not_follow_symlinks_out_of_the_repository() {
 
 #[test]
 fn a_downloaded_module_cannot_read_outside_the_repository() {
-    let disk = disk();
+    let disk = create_disk();
     let files = indoc! {r#"
         #- main.tf
         module "m" { source = "git::https://git.invalid/m.git?ref=v1" }
@@ -165,17 +185,18 @@ fn a_downloaded_module_cannot_read_outside_the_repository() {
     ] {
         let call = format!("file({path:?})");
         disk.write(&format!("{module}/main.tf"), buckets(&[call]));
+        // The summary names the file that calls the module.
         assert_coverage(&disk, 1, is_read, "a/main.tf");
     }
 }
 
 #[test]
 fn explain_does_not_show_the_contents_of_files_outside_the_repository() {
-    let disk = disk();
+    let disk = create_disk();
     for (place, is_read) in PLACES {
         let local = format!("locals {{ name = file(\"{place}/name\") }}\n");
         disk.write("repository/infra/a/main.tf", local);
-        let explained = run_in(&disk, &["explain", "a/local.name", "--format", "json"]);
+        let explained = run_in_infra(&disk, &["explain", "a/local.name", "--format", "json"]);
         let value = &json(&explained)["values"][0]["value"];
         assert_eq!(value == "\"planted\"", is_read, "{explained:?}");
     }

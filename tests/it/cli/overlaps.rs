@@ -1,6 +1,7 @@
-//! Tests for overlaps, where different resources conflict through a slot (a bucket's only policy),
-//! a list or a parent object. They cover real plans, cached state, baselines, `explain` and
-//! `graph`.
+//! Tests for *overlaps*, where different resources in two stacks conflict: both manage the same
+//! setting (`same-slot`), one's authoritative list removes the other's entry (`exclusive-list`), or
+//! one deletes the object that contains the other (`destroys-parent`). In each test, stack `live/a`
+//! grants a role on a Google Cloud project, and stack `live/b` is about to remove that grant.
 
 use gantrycd_support::example::Example;
 use indoc::indoc;
@@ -24,7 +25,8 @@ fn state(resources: &[Value]) -> Value {
     json!({ "format_version": "1.0", "values": { "root_module": { "resources": resources } } })
 }
 
-/// Returns the attributes of a conditional IAM grant for `member` on the project `shop-prod`.
+/// Returns the attributes of a conditional IAM grant for `member` on the project `shop-prod`. Its
+/// condition also contains [`EMAIL`], which must not be cached from there either.
 fn grant(member: &str) -> Value {
     let condition =
         [json!({ "title": "t", "expression": format!("a\n{EMAIL}"), "description": "" })];
@@ -58,6 +60,7 @@ fn workspace() -> Example {
 /// Returns the [`harms`] when the saved plan for `live/b` contains this change.
 fn check_plan(example: &Example, resource_type: &str, change: Value) -> Vec<String> {
     let mut entry = resource(resource_type, &change["before"]);
+    // The prior state contains the resource, unless the plan creates it.
     let prior = state(&Vec::from_iter(change.get("before").map(|_| entry.clone())));
     entry["change"] = change;
     let plan =
@@ -66,7 +69,7 @@ fn check_plan(example: &Example, resource_type: &str, change: Value) -> Vec<Stri
     harms(example, &["--plan", "live/b=plan.json"])
 }
 
-/// Returns each finding as `CODE HARM`, where the harm is what the next apply does.
+/// Returns each finding's code, followed by what the next apply does: `same-slot destroys`.
 fn harms(example: &Example, options: &[&str]) -> Vec<String> {
     let report = json(&run(
         example.root(),
@@ -79,29 +82,34 @@ fn harms(example: &Example, options: &[&str]) -> Vec<String> {
 }
 
 #[test]
-fn slot_list_and_parent_overlaps_are_detected_in_a_saved_plan() {
+fn a_plan_that_removes_an_iam_grant_of_another_stack_is_reported() {
     let (example, member) = (workspace(), format!("user:{EMAIL}"));
+    // `live/b` deletes its own copy of the grant.
     let deletion = json!({ "actions": ["delete"], "before": grant(&member) });
     assert_eq!(
         check_plan(&example, "google_project_iam_member", deletion),
         ["same-slot destroys"]
     );
 
-    // A binding is authoritative, so it removes the grant unless it lists the same member. Passing
-    // `after_unknown` as `marks` makes its members unknown.
-    let binding = |member: &str, marks: &str| {
+    // A binding is authoritative, so creating one removes the grant unless it lists the same
+    // member. If its members are only known after the apply, there is no evidence of that.
+    let binding = |member: &str, are_members_known: bool| {
         let mut after = grant("");
         after["members"] = json!([member]);
-        let change = json!({ "actions": ["create"], "after": after, marks: { "members": [true] } });
+        let mut change = json!({ "actions": ["create"], "after": after });
+        if !are_members_known {
+            change["after_unknown"] = json!({ "members": [true] });
+        }
         check_plan(&example, "google_project_iam_binding", change)
     };
     assert_eq!(
-        binding("group:all@shop.example", ""),
+        binding("group:all@shop.example", true),
         ["exclusive-list destroys"]
     );
-    assert!(binding(&member, "").is_empty());
-    assert!(binding("group:all@shop.example", "after_unknown").is_empty());
+    assert!(binding(&member, true).is_empty());
+    assert!(binding("group:all@shop.example", false).is_empty());
 
+    // Deleting the project deletes its grants.
     let project = json!({ "id": "projects/shop-prod", "project_id": "shop-prod" });
     let deletion = json!({ "actions": ["delete"], "before": project });
     assert_eq!(
@@ -110,8 +118,8 @@ fn slot_list_and_parent_overlaps_are_detected_in_a_saved_plan() {
     );
 }
 
-/// Creates a workspace in which both stacks have the same grant in their cached state. `live/b` has
-/// no block for it, so its next apply revokes it.
+/// Creates a workspace in which both stacks have the same grant in their cached state (the subset
+/// that `import-state` saves). `live/b` has no block for it, so its next apply revokes it.
 fn workspace_with_cached_state() -> Example {
     let example = workspace();
     example.write("state.json", example.read("live/a/terraform.tfstate"));
@@ -136,6 +144,7 @@ fn workspace_with_cached_state() -> Example {
 fn cached_state_stores_only_a_hash_of_an_email_address() {
     let example = workspace_with_cached_state();
     assert_eq!(harms(&example, &[]), ["same-slot destroys"]);
+    // Collect the cached files, including those in subdirectories such as `live`.
     let files = std::fs::read_dir(example.path(".gantrycd/state")).unwrap();
     let paths: Vec<_> = files.map(|file| file.unwrap().path()).collect();
     let paths = paths.iter().flat_map(|path| match std::fs::read_dir(path) {
@@ -143,24 +152,22 @@ fn cached_state_stores_only_a_hash_of_an_email_address() {
         Err(_) => vec![path.clone()],
     });
     for path in paths {
-        let inventory = std::fs::read_to_string(&path).unwrap();
+        let cached = std::fs::read_to_string(&path).unwrap();
         assert!(
-            !inventory.contains(EMAIL) && inventory.contains("sha256:"),
-            "{inventory}"
+            !cached.contains(EMAIL) && cached.contains("sha256:"),
+            "{cached}"
         );
-        // Make it look like cached state from an older release, which didn't record overlaps.
-        let inventory = inventory.replace("\"checksum\"", "\"unused\"");
-        std::fs::write(path, inventory.replace(r#","overlaps""#, "")).unwrap();
+        // Make it look like cached state from an older release, which didn't record overlaps. The
+        // checksum would no longer match, so rename its key.
+        let cached = cached.replace("\"checksum\"", "\"unused\"");
+        std::fs::write(path, cached.replace(r#","overlaps""#, "")).unwrap();
     }
     assert!(
         harms(&example, &[]).is_empty(),
         "older cached state isn't evidence of an overlap"
     );
-    assert!(
-        run(example.root(), &["status"])
-            .out
-            .contains("older gantrycd-ls")
-    );
+    let status = run(example.root(), &["status"]).out;
+    assert!(status.contains("older gantrycd-ls"));
 }
 
 #[test]
@@ -173,16 +180,15 @@ fn an_overlap_appears_in_explain_and_graph_and_can_be_baselined() {
     assert!(explained.out.contains("overlaps with"), "{}", explained.out);
     let graph = json(&run(example.root(), &["graph", "--format=json"]));
     assert_eq!(graph["overlaps"][0]["cause"]["stack"], "live/b");
+    // The graph draws a line between the stacks for an overlap, and none for a duplicate.
     assert_eq!(
         graph["overlap_lines"][0]["stacks"],
         json!(["live/a", "live/b"])
     );
     assert_eq!(graph["duplicate_lines"], json!([]));
-    assert!(
-        run(example.root(), &["graph", "--format=dot"])
-            .out
-            .contains("1 overlap")
-    );
+    let dot = run(example.root(), &["graph", "--format=dot"]).out;
+    assert!(dot.contains("1 overlap"));
+
     run(
         example.root(),
         &["check", "--write-baseline", "baseline.json"],

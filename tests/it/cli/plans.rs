@@ -1,6 +1,9 @@
 //! Tests for `check --plan` and `explain --plan`, which read a saved Terraform or OpenTofu plan.
-//! Each case in `tests/data/cases/plans` has a real `plan.json` for stack `live/b`, and an
-//! `expected.json`. A finding's `harm` says what the apply does, such as `destroys` or `fails`.
+//!
+//! Each case in `tests/data/cases/plans` has two stacks, `live/a` and `live/b`, a real `plan.json`
+//! for `live/b`, and an `expected.json`. Several tests use the case `replace-option`, in which
+//! `plan -replace` replaces the topic `pager`, which both stacks manage. A finding's `harm` says
+//! what the apply does, such as `destroys` or `fails`.
 
 mod changes;
 mod wrong_input;
@@ -31,12 +34,13 @@ fn run_with_plan(example: &Example, command: &str) -> Run {
     run(example.root(), &arguments)
 }
 
-fn list(value: &Value) -> impl Iterator<Item = &Value> {
+/// Iterates over a JSON array, treating a missing one as empty.
+fn items(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().into_iter().flatten()
 }
 
 fn findings(example: &Example) -> Vec<Value> {
-    list(&json(&run_with_plan(example, "check --format json"))["findings"])
+    items(&json(&run_with_plan(example, "check --format json"))["findings"])
         .cloned()
         .collect()
 }
@@ -58,7 +62,7 @@ fn edit_plan(example: &Example, edit: impl FnOnce(&mut Value)) {
 }
 
 /// Returns whether a finding's message contains `word`.
-fn contains(finding: &Value, word: &Value) -> bool {
+fn message_contains(finding: &Value, word: &Value) -> bool {
     finding["message"]
         .as_str()
         .unwrap()
@@ -73,17 +77,17 @@ fn assert_expected(example: &Example) {
     let checked = run_with_plan(example, "check --format json --exclude data-loss");
     let report = json(&checked);
     let context = format!("{}\n{}", expected["about"], checked.out);
-    for wanted in list(&expected["findings"]) {
-        let is_found = list(&report["findings"]).any(|finding| {
+    for wanted in items(&expected["findings"]) {
+        let is_found = items(&report["findings"]).any(|finding| {
             matches!(finding["severity"].as_str(), Some("warning" | "error"))
-                && list(&wanted["naming"]).all(|word| contains(finding, word))
-                && list(&wanted["any"]).any(|word| contains(finding, word))
+                && items(&wanted["naming"]).all(|word| message_contains(finding, word))
+                && items(&wanted["any"]).any(|word| message_contains(finding, word))
         });
         assert!(is_found && checked.code == Some(1), "{wanted}: {context}");
     }
-    for word in list(&expected["never"]) {
+    for word in items(&expected["never"]) {
         assert!(
-            !list(&report["findings"]).any(|it| contains(it, word)),
+            !items(&report["findings"]).any(|it| message_contains(it, word)),
             "{word}: {context}"
         );
     }
@@ -96,17 +100,23 @@ fn real_plans_produce_the_expected_findings_with_and_without_state() {
     for entry in fs::read_dir(cases()).unwrap() {
         let example = Example::copy_of(&entry.unwrap().path());
         assert_expected(&example);
+        // The plan includes the prior state, so the state file isn't needed. Not every case has
+        // one.
         _ = fs::remove_file(example.path("live/b/terraform.tfstate"));
         assert_expected(&example);
     }
 }
 
 #[test]
-fn dropping_a_used_table_index_is_noted_even_if_another_index_is_partly_unknown() {
+fn dropping_a_table_index_that_another_stack_uses_produces_a_note() {
+    // The plan drops the DynamoDB index `by-customer`, which a policy in `live/a` names. It keeps
+    // `by-day`, some of whose attributes are unknown until the apply.
     let example = case("wildcard-and-index");
     let has_note = || {
         let title = "of a table that stack `live/a` uses".into();
-        findings(&example).iter().any(|it| contains(it, &title))
+        findings(&example)
+            .iter()
+            .any(|it| message_contains(it, &title))
     };
     assert!(has_note());
     // There is no note if `live/a` uses a different index.
@@ -118,6 +128,7 @@ fn dropping_a_used_table_index_is_noted_even_if_another_index_is_partly_unknown(
 
 #[test]
 fn check_and_explain_name_the_argument_that_forces_replacement() {
+    // A new `hash_key` replaces a table that both stacks manage.
     let example = case("force-new-argument");
     let explain = "explain live/b/aws_dynamodb_table.sales";
     for command in ["check", explain] {
@@ -136,13 +147,14 @@ fn check_and_explain_name_the_argument_that_forces_replacement() {
 }
 
 #[test]
-fn a_stack_can_be_named_by_its_path() {
+fn plan_option_accepts_a_path_as_the_stack_name() {
     let example = case("replace-option");
     let absolute = format!("{}=plan.json", example.path("live/b").display());
     example.write("env=prod.json", example.read("plan.json"));
     // Each case is the working directory and the value of `--plan`.
     for (directory, option) in [
         ("", "./live/b/=plan.json"),
+        // Only the first `=` separates the stack from the file, here `env=prod.json`.
         ("", "live/b@default=env=prod.json"),
         ("", &absolute),
         ("live/b", ".=../../plan.json"),
@@ -150,12 +162,15 @@ fn a_stack_can_be_named_by_its_path() {
         ("live", "b=../plan.json"),
     ] {
         let checked = run(&example.path(directory), &["check", "--plan", option]);
+        // Only the plan can reveal that `-replace` was passed, so it must have been read.
         assert!(checked.out.contains("-replace"), "{option}: {checked:?}");
     }
 }
 
 #[test]
 fn a_plan_can_be_checked_for_a_terraform_workspace_without_state() {
+    // This first plan of `live/b` conflicts with `live/a`. It is passed for the Terraform workspace
+    // `prod`, which we haven't seen before.
     let example = case("names-from-outside");
     let checked = run(
         example.root(),
@@ -171,6 +186,8 @@ fn a_plan_can_be_checked_for_a_terraform_workspace_without_state() {
 #[test]
 fn a_plan_file_is_neither_discovered_as_a_stack_nor_cached() {
     let example = case("replace-option");
+    // Plant a marker in the plan to search the cache for, and give the file a name that would
+    // normally be discovered as a stack.
     let plan = example.read("plan.json").replace(
         "\"name\":\"pager\",\"provider",
         "\"name\":\"onlyinplan\",\"provider",
@@ -189,7 +206,7 @@ fn a_plan_file_is_neither_discovered_as_a_stack_nor_cached() {
         command.stdin(fs::File::open(example.path("live/next.tfstate")).unwrap());
         let report: Value = serde_json::from_slice(&command.output().unwrap().stdout).unwrap();
         assert_eq!(report["summary"]["stacks"], 2, "{option}");
-        assert!(list(&report["findings"]).any(|it| it["harm"] == "destroys"));
+        assert!(items(&report["findings"]).any(|it| it["harm"] == "destroys"));
     }
     for entry in ignore::Walk::new(cache.root()) {
         let bytes = fs::read(entry.unwrap().path()).unwrap_or_default();
@@ -205,6 +222,7 @@ fn a_baselined_duplicate_is_reported_when_a_plan_replaces_the_object() {
         run_with_plan(&example, "check --baseline known.json").code,
         Some(1)
     );
+    // Without the replacement, only the duplicate remains, which the baseline suppresses.
     edit_plan(&example, |plan| _ = plan["resource_changes"].take());
     assert_eq!(
         run_with_plan(&example, "check --baseline known.json").code,
@@ -214,7 +232,9 @@ fn a_baselined_duplicate_is_reported_when_a_plan_replaces_the_object() {
 
 #[test]
 fn a_conflict_over_a_sensitive_name_is_reported_without_revealing_it() {
+    // The second name looks different once it is escaped, but still contains `heron`.
     for name in ["hidden-heron", "Hidden&heron%41é"] {
+        // The plan creates a log group whose sensitive name is already taken in `live/a`.
         let example = case("sensitive-name");
         for file in ["plan.json", "live/a/terraform.tfstate"] {
             example.write(file, example.read(file).replace("hidden-heron", name));
@@ -226,6 +246,7 @@ fn a_conflict_over_a_sensitive_name_is_reported_without_revealing_it() {
             &[
                 "aws_cloudwatch_log_group.tenant",
                 "aws_cloudwatch_log_group.customer",
+                // A near miss must not be answered with a suggestion that completes the name.
                 "arn:aws:logs:eu-west-1:123456789012:log-group:/hidden-hero",
             ],
         );
@@ -248,6 +269,7 @@ fn assert_hidden(example: &Example, secret: &str, subjects: &[&str]) {
             !ran.out.contains(secret) && !ran.err.contains(secret),
             "{command}: {ran:?}"
         );
+        // Redacting the secret must leave the JSON valid.
         if command.ends_with("json") {
             json(&ran);
         }

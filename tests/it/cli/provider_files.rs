@@ -1,6 +1,10 @@
-//! Tests for provider files, in which users define the rules for a private provider. These rules
-//! apply to the whole process, so each test runs the binary. In `private-provider.txt`, the stacks
-//! `live/shop` and `live/web` declare the same feature switch, which is reported as `same-slot`.
+//! Tests for *provider files*, JSON files in which users define the conflict rules for a private
+//! provider.
+//!
+//! In the workspace `private-provider.txt`, the stacks `live/shop` and `live/web` both declare the
+//! feature switch `flags_switch.checkout`, and only `live/shop` has applied it. The rule in
+//! `rules/flags.json` has `"key": ["name"]`, meaning that two switches with the same name conflict,
+//! so `check` reports `same-slot`.
 
 use gantrycd_support::example::Example;
 use indoc::indoc;
@@ -24,7 +28,8 @@ fn output(workspace: &Example, arguments: &str) -> String {
     result.out + &result.err
 }
 
-/// Replaces the local state of `live/shop` with cached state.
+/// Replaces the local state of `live/shop` with cached state, which only keeps the attributes that
+/// the rules need at this point.
 fn import_state(workspace: &Example) {
     workspace.write(
         "live/shop/backend.tf",
@@ -43,13 +48,14 @@ fn import_state(workspace: &Example) {
 #[test]
 fn a_custom_rule_never_prints_or_stores_the_state_value_it_compares() {
     let (workspace, _) = read_incident("private-provider.txt");
+    // Plant a secret token in the switch's state.
     edit(
         &workspace,
         STATE,
         "\"enabled\":true",
         r#""token":"planted""#,
     );
-    // Give `live/web` the same state, but with a different lineage.
+    // Give `live/web` the same state, but change the lineage, which starts with `32583117`.
     workspace.write(
         "live/web/terraform.tfstate",
         workspace.read(STATE).replace("32583117", "0"),
@@ -92,6 +98,7 @@ fn cached_state_must_be_refreshed_when_a_rule_needs_a_new_attribute() {
 
 #[test]
 fn a_missing_or_unreadable_provider_file_fails_the_check() {
+    // In this variant, the stacks use different flag servers, so there is no conflict.
     let (workspace, _) = read_incident("private-provider-quiet.txt");
     let expect_failure = |title: &str| {
         let checked = run(workspace.root(), &["check"]);
@@ -100,6 +107,7 @@ fn a_missing_or_unreadable_provider_file_fails_the_check() {
         assert_eq!(checked.code, Some(1));
     };
     assert_eq!(run(workspace.root(), &["check"]).code, Some(0));
+    // This is how a file encrypted by git-crypt starts.
     workspace.write(RULES, b"\0GITCRYPT\0");
     expect_failure("The provider file `rules/flags.json` cannot be read");
     workspace.remove(RULES);
@@ -108,8 +116,10 @@ fn a_missing_or_unreadable_provider_file_fails_the_check() {
 }
 
 #[test]
-fn a_rule_note_is_unescaped_but_cannot_inject_terminal_or_ci_commands() {
+fn a_note_in_a_custom_rule_cannot_inject_terminal_or_ci_commands() {
     let (workspace, _) = read_incident("private-provider.txt");
+    // A rule's `note` is shown in its findings. This one has JSON escapes, a terminal escape
+    // sequence and a GitHub Actions command. It is inserted before the rule's `role` key.
     let note = r#""note": "Ask \"caf\u00e9\" \u001b[2J\n::error::x", "role""#;
     workspace.write(RULES, workspace.read(RULES).replacen("\"role\"", note, 1));
     let text = output(&workspace, "check");

@@ -1,6 +1,9 @@
-//! Tests for the identities of Google Cloud and Azure resources, and of AWS resource types that
-//! have no ARN. A resource without an identity has a reason code instead. `unanchored` in such a
-//! code means that the ID is too ambiguous to identify one object.
+//! Tests how a resource's *identity*, the ID by which we match it across stacks, is read from state
+//! when there is no usable ARN. That applies to Google Cloud, Azure and some AWS types. One source
+//! is the `identity` object that Terraform and OpenTofu record in state.
+//!
+//! A resource without an identity has a reason code instead. In those codes, `unanchored` means
+//! that the ID is ambiguous, and `foreign` that it belongs to another object.
 
 use gantrycd_support::example::{self, Example};
 use serde_json::Value;
@@ -13,12 +16,16 @@ fn identities(state: &str) -> Vec<String> {
     let example = Example::empty();
     example.write("terraform.tfstate", state);
     let export = json(&run(example.root(), &["export", "--format", "json"]));
-    let rows = export["stacks"][0]["resources"].as_array().unwrap().iter();
-    let lines = rows.map(|row| {
-        let result = row["cloud_identity_id"]
+    let resources = export["stacks"][0]["resources"].as_array().unwrap().iter();
+    let lines = resources.map(|resource| {
+        let result = resource["cloud_identity_id"]
             .as_str()
-            .or(row["no_identity"]["reason"].as_str());
-        format!("{} {}", row["address"].as_str().unwrap(), result.unwrap())
+            .or(resource["no_identity"]["reason"].as_str());
+        format!(
+            "{} {}",
+            resource["address"].as_str().unwrap(),
+            result.unwrap()
+        )
     });
     lines.filter(|it| !it.contains(" arn:")).collect()
 }
@@ -26,6 +33,7 @@ fn identities(state: &str) -> Vec<String> {
 #[test]
 fn resources_without_an_arn_use_the_resource_identity_that_opentofu_records() {
     let expected = [
+        // Such an ID has the form `aws:ACCOUNT:REGION:KEY=VALUE&…`.
         "aws_network_acl_rule.all \
          aws:123456789012:eu-west-1:egress=false&network_acl_id=acl-14f510550a4d9aa12&protocol=-1&rule_number=7",
         "aws_route.out \
@@ -45,6 +53,7 @@ fn resources_without_an_arn_use_the_resource_identity_that_opentofu_records() {
         )),
         expected
     );
+    // Version 5 of the AWS provider doesn't record the `identity` object.
     assert_eq!(
         identities(include_str!(
             "../../data/cases/formats/opentofu-1.12/provider-5.tfstate"
@@ -65,13 +74,16 @@ fn state(resource_type: &str, instance: &Value) -> String {
 }
 
 #[test]
-fn explain_names_the_reason_and_rule_when_a_resource_has_no_identity() {
+fn explain_says_why_a_resource_has_no_identity() {
     let example = Example::empty();
+    // Sets our identity label, where `null` opts out. `terraform_labels` includes the provider's
+    // default labels.
     let labels = |value| json!({ "terraform_labels": { "gantrycd_resource-identity": value } });
     // Each case is a resource type, its attributes, the reason code and the deciding rule.
     #[rustfmt::skip]
     let cases = [
         ("azapi_x", json!({}), "unsupported-provider", "provider"),
+        // A type that ends in `_x` is made up, and stands for any type of its provider.
         ("google_x", labels("null"), "opted-out-by-tag", "opt-out-tag"),
         ("google_x", labels("x"), "identity-in-default-tags", "default-tags-id"),
         ("azurerm_x", json!({ "tags": { "gantrycd:resource-identity-realm": "" } }), "malformed-realm", "realm"),
@@ -87,6 +99,7 @@ fn explain_names_the_reason_and_rule_when_a_resource_has_no_identity() {
         ("google_x", json!({ "self_link": "http://localhost/x" }), "other-universe", "other-universe"),
     ];
     for (resource_type, values, reason, rule) in cases {
+        // Only this case has Terraform's `identity` object, and its region is null.
         let identity = (reason == "unanchored-identity").then_some(&values);
         let instance = json!({ "attributes": values, "identity": identity });
         example.write("terraform.tfstate", state(resource_type, &instance));
@@ -106,6 +119,7 @@ fn explain_names_the_reason_and_rule_when_a_resource_has_no_identity() {
 
 #[test]
 fn explain_finds_an_azure_id_with_the_capitalization_used_by_the_portal() {
+    // We store this ID from `tests/example` in lowercase, so the lookup has to ignore case.
     let id = "/subscriptions/11111111-2222-3333-4444-555555555555/resourceGroups/RG-Office";
     let text = run(&example::original(), &["explain", id]).out;
     assert!(
@@ -117,9 +131,12 @@ fn explain_finds_an_azure_id_with_the_capitalization_used_by_the_portal() {
 #[test]
 fn sensitive_and_unneeded_values_are_dropped_when_reading_state() {
     let secret = "not-a-real-secret";
+    // Our identity tag is spelled with `_` as a Google Cloud label, and with `:` elsewhere.
     let label = json!({ "gantrycd_resource-identity": secret });
     let tag = json!({ "gantrycd:resource-identity": secret });
     // Each case is a resource type, its attributes, and the attribute marked as sensitive, if any.
+    // The secret is also in every instance's `identity`. It must be dropped everywhere, because it
+    // is either marked as sensitive or in a place that this type's identity doesn't come from.
     for (resource_type, attributes, sensitive) in [
         ("random_string", json!({ "id": secret }), ""),
         (
@@ -158,6 +175,7 @@ fn sensitive_and_unneeded_values_are_dropped_when_reading_state() {
         });
         let read =
             gantrycd_inputs::state::read(state(resource_type, &instance).as_bytes()).unwrap();
+        // The debug output shows everything that was kept of the instance.
         assert!(
             !format!("{:?}", read.rows.unpack_all()[0]).contains(secret),
             "{read:?}"

@@ -1,6 +1,6 @@
-//! Tests for the `markdown`, `gitlab` and `concise` output formats, and for `--report`. In
-//! `workspace()`, the stacks `account` and `legacy` manage the same bucket, and there is one
-//! unrelated `bare-null` finding.
+//! Tests for the `markdown`, `gitlab` and `concise` output formats of `check`, and for `--report`,
+//! which writes a format to a file. In `workspace()`, the stacks `account` and `legacy` both manage
+//! the bucket `example-shop-uploads-…`, and an unrelated tag causes one `bare-null` finding.
 
 use std::collections::BTreeSet;
 
@@ -27,6 +27,7 @@ fn destroy_bucket(workspace: &Example) {
 fn markdown_starts_with_breaking_changes_and_ends_with_what_was_not_compared() {
     let workspace = workspace();
     destroy_bucket(&workspace);
+    // This stack has no state, so it can't be compared.
     workspace.write(
         "new/main.tf",
         indoc! {r#"
@@ -56,9 +57,11 @@ fn markdown_starts_with_breaking_changes_and_ends_with_what_was_not_compared() {
     assert!(positions.is_sorted(), "{markdown}");
 }
 
+/// An incident is a workspace in `tests/data/cases/incidents`. A finding is a breaking change if it
+/// has a `harm` field that isn't null.
 #[test]
 #[ignore = "slow"]
-fn markdown_headline_announces_the_breaking_change_in_each_incident() {
+fn markdown_headline_says_whether_the_next_apply_breaks_another_stack() {
     let mut codes = BTreeSet::new();
     for (name, workspace, checked) in incidents() {
         let report = crate::cli::json(checked);
@@ -73,6 +76,7 @@ fn markdown_headline_announces_the_breaking_change_in_each_incident() {
             assert!(markdown.contains(stack), "{name}: {stack} in {markdown}");
         }
     }
+    // Guard against a sample of incidents that only exercises a few checks.
     assert!(codes.len() >= 6, "{codes:?}");
 }
 
@@ -93,16 +97,20 @@ fn markdown_without_state_says_that_not_everything_was_compared() {
 fn long_markdown_is_truncated_to_fit_a_comment_but_keeps_breaking_changes() {
     let workspace = workspace();
     destroy_bucket(&workspace);
+    // Add 400 malformed realms, the first of which is too long for a comment on its own. They
+    // consist of characters that need escaping or take several bytes.
     let block = |number| {
+        let realm = "##[é".repeat(if number == 0 { 30_000 } else { 20 });
         formatdoc! {r#"
             resource "aws_vpc" "v{number}" {{
-              tags = {{ "gantrycd:resource-identity-realm" = "{}" }}
+              tags = {{ "gantrycd:resource-identity-realm" = "{realm}" }}
             }}
-        "#, "##[é".repeat(if number == 0 { 30_000 } else { 20 })}
+        "#}
     };
     let blocks = String::from_iter((0..400).map(block));
     workspace.write("a/main.tf", format!("provider \"aws\" {{}}\n{blocks}"));
     let markdown = check(&workspace, "markdown");
+    // The limit is 60,000 bytes, and most of that should be used.
     assert!(
         (55_000..=60_000).contains(&markdown.len()),
         "{}",
@@ -110,6 +118,7 @@ fn long_markdown_is_truncated_to_fit_a_comment_but_keeps_breaking_changes() {
     );
     assert!(markdown.contains("The next apply destroys a bucket managed by stack `account`"));
     assert!(markdown.contains("### Not compared"));
+    // The list ends with "And N more…", and each problem in it starts with `- **`.
     let (problems, rest) = markdown.split_once("\nAnd ").unwrap();
     let omitted: usize = rest.split(' ').next().unwrap().parse().unwrap();
     // Besides the 400 malformed realms, there are the duplicate and the `bare-null` finding.
@@ -117,7 +126,7 @@ fn long_markdown_is_truncated_to_fit_a_comment_but_keeps_breaking_changes() {
 }
 
 #[test]
-fn gitlab_fingerprint_changes_with_the_impact_but_not_with_the_line() {
+fn gitlab_fingerprint_changes_when_a_finding_gets_worse_but_not_when_it_moves() {
     let workspace = workspace();
     let issues = || serde_json::from_str::<Vec<Value>>(&check(&workspace, "gitlab")).unwrap();
     let in_legacy = || {
@@ -127,6 +136,7 @@ fn gitlab_fingerprint_changes_with_the_impact_but_not_with_the_line() {
         };
         issues().into_iter().find(is_wanted).unwrap()
     };
+    // Every issue has its own fingerprint.
     let fingerprints = BTreeSet::from_iter(issues().iter().map(|it| it["fingerprint"].to_string()));
     assert_eq!(fingerprints.len(), issues().len());
     let before = in_legacy();
@@ -154,6 +164,7 @@ fn gitlab_fingerprint_changes_with_the_impact_but_not_with_the_line() {
             .starts_with("The next apply destroys")
     );
 
+    // Without findings, the report is still a valid, empty list.
     let clean = run(
         workspace.root(),
         &["check", "--format", "gitlab", "--only", "syntax"],
@@ -162,9 +173,10 @@ fn gitlab_fingerprint_changes_with_the_impact_but_not_with_the_line() {
 }
 
 #[test]
-fn concise_has_one_line_for_each_finding_and_the_summary() {
+fn concise_format_prints_one_line_per_finding() {
     let checked = run_in_repository(&["check", "tests/example", "--format", "concise"]);
-    // The example has six findings, which are followed by the summary.
+    // The example has six findings, which are followed by the summary and a "Next step" line. The
+    // summary counts each of the two duplicates once.
     let lines: Vec<_> = checked.out.lines().collect();
     assert_eq!((checked.code, lines.len()), (Some(1), 8), "{checked:?}");
     assert_eq!(
@@ -175,7 +187,7 @@ fn concise_has_one_line_for_each_finding_and_the_summary() {
 }
 
 #[test]
-fn a_report_file_equals_the_output_of_its_format() {
+fn report_option_writes_the_same_text_that_format_option_prints() {
     let workspace = workspace();
     let formats = [
         "text", "concise", "json", "sarif", "github", "gitlab", "markdown", "junit",
@@ -185,6 +197,7 @@ fn a_report_file_equals_the_output_of_its_format() {
     let mut arguments = vec!["check", "--quiet", "--color=always"];
     arguments.extend(options.iter().map(String::as_str));
     let checked = run(workspace.root(), &arguments);
+    // `--quiet` and `--color` only affect standard output, not the files.
     assert_eq!((checked.code, checked.out.lines().count()), (Some(1), 1));
     for format in formats {
         assert_eq!(
@@ -197,6 +210,7 @@ fn a_report_file_equals_the_output_of_its_format() {
 #[test]
 fn a_report_that_cannot_be_written_is_an_error() {
     let workspace = workspace();
+    // Each case is a value for `--report`, and part of the expected error.
     for (option, message) in [
         ("sarif", "expected FORMAT=FILE"),
         ("sarif=", "expected FORMAT=FILE"),
@@ -213,7 +227,7 @@ fn a_report_that_cannot_be_written_is_an_error() {
 }
 
 #[test]
-fn markdown_links_to_the_commit_on_a_known_host() {
+fn markdown_links_to_the_current_commit_if_the_remote_is_on_github() {
     let workspace = workspace();
     git::run(workspace.root(), "init");
     git::run(workspace.root(), "add legacy");
@@ -222,6 +236,7 @@ fn markdown_links_to_the_commit_on_a_known_host() {
         workspace.root(),
         "remote add origin git@forge.example:acme/shop.git",
     );
+    // We don't know the URL scheme of this host, so there are no links.
     assert!(!check(&workspace, "markdown").contains("]("));
 
     git::run(
@@ -233,6 +248,7 @@ fn markdown_links_to_the_commit_on_a_known_host() {
     let commit = head.trim();
     let link = format!("`](https://github.com/acme/shop/blob/{commit}/legacy/main.tf#L");
     assert!(markdown.contains(&link), "{markdown}");
+    // The commit is still found if its ref is packed or `HEAD` is detached.
     for change in ["pack-refs --all", "checkout --detach"] {
         git::run(workspace.root(), change);
         assert_eq!(check(&workspace, "markdown"), markdown);

@@ -1,5 +1,7 @@
-//! Tests that `init`, `status` and `check` all recommend the same next step, and that following it
-//! lets more resources be compared.
+//! Tests the "Next step" that `gantrycd-ls init`, `status` and `check` recommend. A resource can
+//! only be compared with those in other stacks once its ID is known, so each step supplies
+//! something that is missing, such as state, an account ID or a variable. Many tests follow the
+//! advice and then count the compared resources.
 
 use gantrycd_support::example::Example;
 use indoc::{formatdoc, indoc};
@@ -25,13 +27,14 @@ fn write_queue(workspace: &Example, name: &str, queue: &str) {
 fn two_environments() -> Example {
     let workspace = Example::empty();
     for name in ["dev/api", "dev/web", "prod/api", "prod/web"] {
-        write_queue(&workspace, name, &name[name.len() - 3..]);
+        let (_, queue) = name.split_once('/').unwrap();
+        write_queue(&workspace, name, queue);
     }
     workspace
 }
 
-/// Adds a bucket, which can be compared without any setup. As long as nothing can be compared, only
-/// one step is recommended.
+/// Adds a bucket, whose global name can be compared without any setup. "Another step" is only
+/// offered once at least one resource is compared.
 fn with_bucket(workspace: Example) -> Example {
     workspace.write(
         "dev/api/bucket.tf",
@@ -63,9 +66,16 @@ fn find_step(workspace: &Example) -> String {
     status
 }
 
-/// Appends the `stack` blocks in `step` to `gantrycd.hcl` unchanged. Returns the resulting
-/// `[compared resources, errors]`.
-fn paste(workspace: &Example, step: &str) -> [u64; 2] {
+/// The numbers of compared resources and of errors in the summary of `check`.
+#[derive(PartialEq, Debug)]
+struct Summary {
+    compared: u64,
+    errors: u64,
+}
+
+/// Appends the `stack` blocks in `step` to `gantrycd.hcl`, and runs `check`. Placeholders such as
+/// `ID_OF_DEV` are left in, and work as labels for the accounts.
+fn paste(workspace: &Example, step: &str) -> Summary {
     let old = std::fs::read_to_string(workspace.path("gantrycd.hcl")).unwrap_or_default();
     let blocks = step.lines().filter(|line| line.starts_with("  stack "));
     workspace.write(
@@ -74,12 +84,14 @@ fn paste(workspace: &Example, step: &str) -> [u64; 2] {
     );
     let report = json(&run(workspace.root(), &["check", "--format", "json"]));
     assert_eq!(report["summary"]["warnings"], 0);
-    ["/summary/coverage/compared", "/summary/errors"]
-        .map(|it| report.pointer(it).unwrap().as_u64().unwrap())
+    Summary {
+        compared: report["summary"]["coverage"]["compared"].as_u64().unwrap(),
+        errors: report["summary"]["errors"].as_u64().unwrap(),
+    }
 }
 
 #[test]
-fn fetching_state_is_recommended_first_then_a_step_without_credentials() {
+fn refresh_is_recommended_along_with_an_alternative_that_needs_no_credentials() {
     let workspace = with_bucket(two_environments());
     let step = find_step(&workspace);
     assert_eq!(
@@ -91,7 +103,13 @@ fn fetching_state_is_recommended_first_then_a_step_without_credentials() {
               stack "prod/*" { scopes = { aws = "ID_OF_PROD" } }
         "#}
     );
-    assert_eq!(paste(&workspace, &step), [5, 0]);
+    assert_eq!(
+        paste(&workspace, &step),
+        Summary {
+            compared: 5,
+            errors: 0
+        }
+    );
     assert_eq!(
         find_step(&workspace),
         "Next step: run `gantrycd-ls refresh --all`\n"
@@ -101,21 +119,35 @@ fn fetching_state_is_recommended_first_then_a_step_without_credentials() {
 #[test]
 fn one_account_id_per_directory_is_enough_to_reveal_a_duplicate() {
     let workspace = two_environments();
+    // This queue has the same name as the one in `prod/web`.
     write_queue(&workspace, "prod/web-us", "web");
     let step = find_step(&workspace);
     assert_eq!(step.matches("ID_OF_").count(), 2, "{step}");
-    assert_eq!(paste(&workspace, &step), [5, 1]);
+    assert_eq!(
+        paste(&workspace, &step),
+        Summary {
+            compared: 5,
+            errors: 1
+        }
+    );
 }
 
 #[test]
-fn recommended_blocks_do_not_clash_with_an_existing_stack_block() {
+fn recommended_settings_can_be_pasted_next_to_an_existing_stack_block() {
     let workspace = two_environments();
+    // The recommended block would normally have this same label.
     workspace.write("gantrycd.hcl", "stack \"dev/*\" { tool = \"tofu\" }\n");
-    assert_eq!(paste(&workspace, &find_step(&workspace)), [4, 0]);
+    assert_eq!(
+        paste(&workspace, &find_step(&workspace)),
+        Summary {
+            compared: 4,
+            errors: 0
+        }
+    );
 }
 
 #[test]
-fn missing_region_is_recommended_once_the_account_is_set() {
+fn setting_the_region_is_recommended_once_the_account_is_known() {
     let workspace = with_bucket(two_environments());
     for name in ["dev/api", "dev/web", "prod/api", "prod/web"] {
         let path = format!("{name}/main.tf");
@@ -126,14 +158,22 @@ fn missing_region_is_recommended_once_the_account_is_set() {
     let advice = "Another step (no credentials needed): add this to gantrycd.hcl, filling in your \
                   account IDs\n";
     assert!(step.contains(advice), "{step}");
-    assert_eq!(paste(&workspace, &step), [1, 0]);
+    // The queues still lack a region, so only the bucket is compared.
+    assert_eq!(
+        paste(&workspace, &step),
+        Summary {
+            compared: 1,
+            errors: 0
+        }
+    );
     let advice = "set the `region` that you deploy to in the provider block";
     assert!(find_step(&workspace).contains(advice));
 }
 
 #[test]
-fn status_lists_the_variable_that_blocks_the_most_resources_first() {
+fn status_lists_unset_variables_by_how_many_resources_need_them() {
     let workspace = Example::empty();
+    // Stack `a` has one bucket whose name needs `var.a`, and stack `z` has three that need `var.z`.
     for (name, count) in [("a", 1), ("z", 3)] {
         write_queue(&workspace, name, &format!("${{var.{name}}}"));
         let more = formatdoc! {r#"
@@ -167,6 +207,7 @@ fn suggested_backend_config_does_not_affect_stacks_with_a_complete_backend() {
         "#};
         workspace.write(&format!("{name}/main.tf"), backend);
     }
+    // Both stacks lack a `key`, so the advice extends the block that they share.
     let settings = "stack \"live/*\" { backend_environments = [\"dev\", \"prod\"] }\n";
     workspace.write("gantrycd.hcl", settings);
     assert_eq!(
@@ -175,6 +216,7 @@ fn suggested_backend_config_does_not_affect_stacks_with_a_complete_backend() {
          to the `stack \"live/*\"` block"
     );
 
+    // Now only `live/b` lacks one, so it gets a block of its own.
     workspace.write("live/a/dev.backend", "key = \"a\"\n");
     let settings = "stack \"live/*\" { backend_files = [\"*.backend\"] }\n";
     workspace.write("gantrycd.hcl", settings);
@@ -207,6 +249,7 @@ fn terragrunt_advice_asks_for_needed_environment_variables_but_not_secrets() {
             resource "aws_vpc" "v" {}
         "#},
     );
+    // The backend needs `ENV`, whereas `API_TOKEN` must not be asked for.
     let step = find_step(&workspace);
     assert!(
         step.ends_with("`environment = { ENV = \"VALUE\" }`\n"),
@@ -233,14 +276,24 @@ fn suggested_variables_block_keeps_the_existing_var_files_in_effect() {
     let settings = "stack \"a\" { var_files = [\"*.tfvars\"] }\n";
     workspace.write("gantrycd.hcl", settings);
     let step = find_step(&workspace);
+    // `env` comes from `dev.tfvars`, and the suggested block sets `team`. The bucket is only
+    // compared if both apply.
     let advice_end = "like the one below\n";
     let (_, block) = step.split_once(advice_end).expect(&step);
     workspace.write("gantrycd.hcl", format!("{settings}{block}"));
-    assert_eq!(paste(&workspace, ""), [1, 0]);
+    assert_eq!(
+        paste(&workspace, ""),
+        Summary {
+            compared: 1,
+            errors: 0
+        }
+    );
 }
 
 #[test]
-fn a_step_that_adds_no_coverage_comes_last_and_names_its_directory() {
+fn advice_about_a_directory_without_a_backend_comes_after_fetching_state() {
+    // The directory `loose` has no backend, so it may not be a stack. While there is state to
+    // fetch, that is recommended first.
     let loose = "resource \"aws_sqs_queue\" \"q\" {}\n";
     let workspace = with_bucket(two_environments());
     workspace.write("loose/main.tf", loose);
@@ -250,6 +303,7 @@ fn a_step_that_adds_no_coverage_comes_last_and_names_its_directory() {
         "{report}"
     );
 
+    // With nothing else left to do, the step is about `loose`.
     let workspace = Example::empty();
     workspace.write(
         "a/main.tf",
@@ -269,6 +323,7 @@ fn a_step_that_adds_no_coverage_comes_last_and_names_its_directory() {
 #[test]
 fn status_groups_stacks_with_the_same_advice() {
     let workspace = two_environments();
+    // `status` prints its summary to standard error, and the list of stacks to standard output.
     let summary = run(workspace.root(), &["status"]).err;
     assert_eq!(summary.matches("refresh --all").count(), 1, "{summary}");
     workspace.write(
@@ -285,6 +340,7 @@ fn status_groups_stacks_with_the_same_advice() {
                  same for 3 more stacks:\n    dev/web\n    prod/api\n    prod/web\n\
                  partial: no state; the backend is missing ";
     assert!(status.starts_with(start), "{status}");
+    // JSON isn't grouped, so each stack has its own command.
     let status = json(&run(workspace.root(), &["status", "--format=json"]));
     assert_eq!(
         status["stacks"][1]["next_step"]["command"],
@@ -309,6 +365,8 @@ fn status_names_the_variable_that_prevents_comparing_a_subnet() {
             }
         "#},
     );
+    // The two Terraform workspaces may each be applied with their own `range`, so the default can't
+    // be trusted.
     for name in ["green", "red"] {
         let path = format!("app/terraform.tfstate.d/{name}/terraform.tfstate");
         workspace.write(&path, EMPTY_STATE.replace("first", name));
@@ -320,6 +378,7 @@ fn status_names_the_variable_that_prevents_comparing_a_subnet() {
     ] {
         assert!(report.contains(part), "{report}");
     }
+    // Once the value is confirmed, both create a subnet with the same range, which is a conflict.
     workspace.write("gantrycd.hcl", "variables = { range = \"10.0.1.0/24\" }\n");
     let report = run(workspace.root(), &["check", "--details"]).out;
     assert!(

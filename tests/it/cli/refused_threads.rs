@@ -17,13 +17,14 @@ const MALFORMED: &str = indoc! {r#"
     }
 "#};
 
-/// Builds a command that runs the binary with at most `count` threads. The limit doesn't apply to
-/// root, which therefore switches to a user without other processes. For any other user, existing
-/// processes count toward the limit.
+/// Builds a command that runs the binary under `prlimit`, which limits the user to `count`
+/// processes and threads. The user's other processes count too, so even fewer threads may be
+/// available.
 fn limit_threads(example: &Example, count: usize) -> Command {
     let mut command = Command::new("timeout");
     command.args(["300", "prlimit", &format!("--nproc={count}")]);
     if example.root().metadata().unwrap().uid() == 0 {
+        // Root is exempt from the limit, so switch to an arbitrary user ID that has no processes.
         let user = 40_000 + std::process::id() % 20_000;
         command.args(["setpriv", &format!("--reuid={user}")]);
     }
@@ -37,7 +38,7 @@ fn limit_threads(example: &Example, count: usize) -> Command {
 }
 
 /// Asserts that the binary exited with code 2 and a one-line error about starting a thread.
-fn assert_refusal(output: &Output) {
+fn assert_thread_error(output: &Output) {
     let error = String::from_utf8_lossy(&output.stderr);
     assert_eq!(output.status.code(), Some(2), "{error}");
     assert!(
@@ -49,7 +50,7 @@ fn assert_refusal(output: &Output) {
 
 /// Starts the language server with at most `count` threads. It must publish the finding, tell the
 /// client that it couldn't start a thread, or exit with that error.
-fn run_server(example: &Example, count: usize) {
+fn assert_language_server_responds(example: &Example, count: usize) {
     let mut server = limit_threads(example, count)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
@@ -57,30 +58,32 @@ fn run_server(example: &Example, count: usize) {
         .spawn()
         .unwrap();
     let root = format!("file://{}", example.root().display());
-    let start = json!({"rootUri": root, "capabilities": {}});
+    let params = json!({"rootUri": root, "capabilities": {}});
     for message in [
-        json!({"jsonrpc": "2.0", "id": 1, "method": "initialize", "params": start}),
+        json!({"jsonrpc": "2.0", "id": 1, "method": "initialize", "params": params}),
         json!({"jsonrpc": "2.0", "method": "initialized", "params": {}}),
     ] {
         let (input, text) = (server.stdin.as_mut().unwrap(), message.to_string());
         // The server may already have exited.
         _ = write!(input, "Content-Length: {}\r\n\r\n{text}", text.len());
     }
-    let mut texts = BufReader::new(server.stdout.as_mut().unwrap()).split(b'"');
-    let has_result = texts.any(|text| {
+    // Splitting the output at quotes finds the JSON strings without parsing LSP messages.
+    let mut strings = BufReader::new(server.stdout.as_mut().unwrap()).split(b'"');
+    let has_result = strings.any(|text| {
         let text = String::from_utf8(text.unwrap()).unwrap();
         text == "malformed-realm" || text.contains("couldn't start a thread")
     });
     let output = server.wait_with_output().unwrap();
     if !has_result {
-        assert_refusal(&output);
+        assert_thread_error(&output);
     }
 }
 
 #[test]
-fn every_thread_limit_produces_either_the_finding_or_a_one_line_error() {
+fn binary_works_or_exits_with_a_one_line_error_when_threads_are_limited() {
     let example = Example::empty();
     example.write("main.tf", MALFORMED);
+    // The user that `limit_threads` may switch to needs access to the directory.
     fs::set_permissions(example.root(), Permissions::from_mode(0o755)).unwrap();
     for count in 1..=12 {
         let output = limit_threads(&example, count)
@@ -88,8 +91,8 @@ fn every_thread_limit_produces_either_the_finding_or_a_one_line_error() {
             .output()
             .unwrap();
         if !String::from_utf8_lossy(&output.stdout).contains("malformed-realm") {
-            assert_refusal(&output);
+            assert_thread_error(&output);
         }
-        run_server(&example, count);
+        assert_language_server_responds(&example, count);
     }
 }

@@ -1,5 +1,7 @@
-//! Tests that files written by a released version still work, and that the JSON output remains
-//! compatible with that version.
+//! Tests that the cached state and baseline written by an earlier release still work, and that our
+//! JSON output is still compatible with that release's. Its files are in `tests/released`:
+//! `workspace` has the stacks with their cached state and `baseline.json`, and `output` has what it
+//! printed for them.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::released::released;
@@ -7,22 +9,22 @@ use serde_json::Value;
 
 use crate::cli::{json, run};
 
-/// Copies the workspace in which stacks `account` and `legacy` manage the same bucket, and `web` looks
-/// up a role that `account` manages.
+/// Copies the workspace in which stacks `account` and `legacy` manage the same bucket, and `web`
+/// looks up a role that `account` manages.
 pub(crate) fn workspace() -> Example {
     Example::copy_of(&released("workspace"))
 }
 
-/// Descriptions that were reworded after the release, as the field, the released text and the
-/// current text. Scripts read the boolean `takes_tags.takes` instead.
+/// Descriptions that were reworded after the release, as `[field, released text, current text]`.
+/// This one explains why a type supports tags. Scripts read the boolean next to it instead.
 const REWORDED: [[&str; 3]; 1] = [[
     "explain.resources.takes_tags.evidence",
     "as aws_s3_bucket.customer_uploads in this stack's state shows",
     "judging by `aws_s3_bucket.customer_uploads` in this stack's state",
 ]];
 
-/// Asserts that `new` has every field and value of `old`. Only the wording of sentences may
-/// change.
+/// Asserts that `new` has every field and value of `old`, although it may add fields. `path` is the
+/// dotted path to both values, starting with the command's name.
 fn assert_extends(new: &Value, old: &Value, path: &str) {
     const SENTENCES: [&str; 3] = [".message", ".title", ".question"];
     match (new, old) {
@@ -38,8 +40,10 @@ fn assert_extends(new: &Value, old: &Value, path: &str) {
                 assert_extends(new, old, path);
             }
         }
+        // Sentences are meant for people, so their wording may change.
         (Value::String(_), Value::String(_)) if SENTENCES.iter().any(|key| path.ends_with(key)) => {
         }
+        // Any other string may only change as listed in `REWORDED`.
         (Value::String(new), Value::String(old))
             if REWORDED.contains(&[path, old.as_str(), new.as_str()]) => {}
         _ => assert_eq!(new, old, "{path}"),
@@ -47,7 +51,7 @@ fn assert_extends(new: &Value, old: &Value, path: &str) {
 }
 
 #[test]
-fn inventories_from_a_release_produce_the_same_json() {
+fn json_output_keeps_every_field_and_value_from_an_earlier_release() {
     let workspace = workspace();
     let explain = ["explain", "legacy/aws_s3_bucket.customer_uploads"];
     for command in [
@@ -83,6 +87,7 @@ fn duplicate_message_still_names_both_stacks_both_resources_and_the_arn() {
     let only = ["check", "--only", "duplicate-identity", "--format", "json"];
     let report = json(&run(workspace().root(), &only));
     let findings = report["findings"].as_array().unwrap();
+    // There is one finding in each stack.
     assert_eq!(findings.len(), 2);
     for finding in findings {
         let message = finding["message"].as_str().unwrap();

@@ -1,7 +1,11 @@
-//! Tests that each release's flags, finding codes and JSON fields still exist, and that the files it
-//! stored still work. An *inventory* is our cached copy of a state.
+//! Tests that each release's flags, finding codes and JSON fields still exist, and that the state
+//! it cached still works. A `Release` is named after its commit, and `Release::that_changed(paths)`
+//! lists those in which the given recordings in `tests/released` differ from the previous
+//! release's.
 //!
-//! `tests/released/README.md` describes the workspaces and how each file was recorded.
+//! In `release.mixed_workspace()`, stacks `a` and `b` both manage a bucket, a Pub/Sub topic and a
+//! log group, and their state was cached by that release. The original state files are `a.state`
+//! and `b.state`. A third stack, `later`, has no state and tags a type that doesn't support tags.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,8 +18,11 @@ use serde_json::Value;
 
 use crate::cli::{json, run};
 
+const FIRST_RELEASE: Release = Release("e04a8bb");
+
 /// Lists the findings as `SEVERITY CODE ADDRESS`, except for those in stack `b`, which mirror the
-/// ones in `a`.
+/// ones in `a`. Also asserts that none predicts a destruction, since no apply destroys anything
+/// here.
 fn findings(workspace: &Example) -> Vec<String> {
     let checked = run(workspace.root(), &["check", "--format", "json"]);
     assert_eq!(checked.err, "");
@@ -32,12 +39,21 @@ fn findings(workspace: &Example) -> Vec<String> {
     BTreeSet::from_iter(findings).into_iter().collect()
 }
 
+/// Caches the state of `a` and `b` again, with the current version.
+fn reimport_states(workspace: &Example) {
+    for stack in ["a", "b"] {
+        let file = format!("{stack}.state");
+        run(workspace.root(), &["import-state", stack, &file]);
+    }
+}
+
 #[test]
 fn every_released_command_and_flag_is_still_accepted() {
     let workspace = Example::empty();
     let releases = Release::that_changed(&["flags.txt"]);
     // Each flag costs a process, so the default run only tries the newest list.
     for release in releases.iter().rev().take(full_or(releases.len(), 1)) {
+        // Each line has the form `COMMAND: FLAG FLAG …`.
         let list = release.read("flags.txt");
         for (command, flags) in list.lines().map(|line| line.split_once(':').unwrap()) {
             for flag in flags.split_whitespace() {
@@ -51,6 +67,7 @@ fn every_released_command_and_flag_is_still_accepted() {
             }
         }
     }
+    // Confirm that this method does detect an unknown flag.
     let unknown = run(workspace.root(), &["check", "--unknown", "--help"]);
     assert!(unknown.err.contains("unexpected argument"), "{unknown:?}");
 }
@@ -76,8 +93,9 @@ fn json_output_still_has_every_released_field() {
 }
 
 #[test]
-fn old_inventory_only_yields_findings_for_the_facts_it_recorded() {
-    let workspace = Release("e04a8bb").mixed_workspace();
+fn state_cached_by_the_first_release_still_reveals_aws_duplicates() {
+    // The first release cached neither the topic's ID nor `skip_destroy`.
+    let workspace = FIRST_RELEASE.mixed_workspace();
     assert_eq!(
         findings(&workspace),
         [
@@ -90,12 +108,9 @@ fn old_inventory_only_yields_findings_for_the_facts_it_recorded() {
     let topic = &export["stacks"][0]["resources"][2];
     assert_eq!(topic["no_identity"]["reason"], "older-inventory", "{topic}");
 
-    for stack in ["a", "b"] {
-        run(
-            workspace.root(),
-            &["import-state", stack, &format!("{stack}.state")],
-        );
-    }
+    // Caching the state again reveals the duplicate topic. The log group becomes a note, because
+    // `b` has deleted its block, and we now see that `skip_destroy` keeps the object.
+    reimport_states(&workspace);
     let current = findings(&workspace);
     assert_eq!(
         current,
@@ -106,14 +121,15 @@ fn old_inventory_only_yields_findings_for_the_facts_it_recorded() {
             "warning untaggable-type -",
         ]
     );
+    // All later releases cached enough to give the same findings.
     for release in &Release::that_changed(&["stored"])[1..] {
         assert_eq!(findings(&release.mixed_workspace()), current, "{release:?}");
     }
 }
 
 /// Puts the `shop` and `platform` repositories into one workspace, and replaces their state files
-/// with a release's inventories. Every stack in `shop` breaks one in `platform`.
-fn incidents_with_inventories(release: Release) -> Example {
+/// with the state that `release` cached. Every stack in `shop` breaks one in `platform`.
+fn breaking_changes_cached_by(release: Release) -> Example {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
     for name in ["shop", "platform"] {
@@ -128,9 +144,9 @@ fn incidents_with_inventories(release: Release) -> Example {
 }
 
 #[test]
-fn released_inventories_yield_the_same_breaking_changes() {
+fn state_cached_by_each_release_yields_the_same_breaking_changes() {
     for release in Release::that_changed(&["organization/stored", "organization/check.json"]) {
-        let workspace = incidents_with_inventories(release);
+        let workspace = breaking_changes_cached_by(release);
         let report = json(&run(workspace.root(), &["check", "--format", "json"]));
         release.assert_same_findings(&report, "organization/check.json");
     }
@@ -140,7 +156,7 @@ fn released_inventories_yield_the_same_breaking_changes() {
 fn released_baselines_still_suppress_every_breaking_change() {
     for release in Release::that_changed(&["organization/stored", "organization/baseline.json"]) {
         let (workspace, baseline) = (
-            incidents_with_inventories(release),
+            breaking_changes_cached_by(release),
             release.file("organization/baseline.json"),
         );
         let arguments = ["check", "-q", "--baseline", baseline.to_str().unwrap()];
@@ -150,11 +166,14 @@ fn released_baselines_still_suppress_every_breaking_change() {
 }
 
 #[test]
-fn inventories_that_lack_newer_facts_ask_for_a_refresh() {
-    for (release, missing_facts) in [(Release("e04a8bb"), 13), (Release("344ec98"), 11)] {
+fn incomplete_state_cached_by_an_old_release_is_flagged_for_refresh() {
+    // A *fact* is a kind of data in cached state, such as outputs. Each case is a release, and the
+    // number of facts that were added after it.
+    for (release, missing_facts) in [(FIRST_RELEASE, 13), (Release("344ec98"), 11)] {
         let workspace = release.mixed_workspace();
         run(workspace.root(), &["import-state", "a", "a.state"]);
-        // Rewrite the old inventory, so that it isn't older than the configuration.
+        // `b` keeps its old cached state. Touch that file, so that its age isn't the reason to
+        // refresh.
         workspace.write(
             ".gantrycd/state/b.json",
             workspace.read(".gantrycd/state/b.json"),
@@ -182,6 +201,7 @@ fn inventories_that_lack_newer_facts_ask_for_a_refresh() {
             .lines()
             .map(|it| it.contains("older gantrycd-ls"))
             .collect();
+        // The lines are for `a`, `b` and `later`.
         assert_eq!(older, [false, true, false]);
         let status = json(&run(workspace.root(), &["status", "--format", "json"]));
         let count = |at: usize| {
@@ -201,7 +221,9 @@ fn inventories_that_lack_newer_facts_ask_for_a_refresh() {
 }
 
 #[test]
-fn inventories_without_argument_digests_still_work_and_ask_for_a_refresh() {
+fn cached_state_too_old_to_predict_replacements_is_flagged_for_refresh() {
+    // This release didn't cache the hashes of arguments, which are needed to predict replacements.
+    // The report lists that as a *gap*, something that wasn't checked.
     let workspace = Release("8bb9138").mixed_workspace();
     let check = || {
         json(&run(
@@ -221,12 +243,8 @@ fn inventories_without_argument_digests_still_work_and_ask_for_a_refresh() {
     let gap = find_gap(&old).unwrap();
     assert_eq!(gap["command"], "gantrycd-ls refresh --changed");
 
-    for stack in ["a", "b"] {
-        run(
-            workspace.root(),
-            &["import-state", stack, &format!("{stack}.state")],
-        );
-    }
+    // Current cached state closes that gap, with the same resource count (`rows`) and findings.
+    reimport_states(&workspace);
     let new = check();
     assert_eq!(find_gap(&new), None);
     assert_eq!(old["summary"]["rows"], new["summary"]["rows"]);
@@ -238,6 +256,7 @@ fn every_released_finding_code_is_still_accepted() {
     for release in Release::that_changed(&["codes.txt"]) {
         let codes = release.read("codes.txt");
         let codes = Vec::from_iter(codes.lines()).join(",");
+        // `--exclude` would reject a code that no longer exists.
         let done = run(
             release.mixed_workspace().root(),
             &["check", "--exclude", &codes],
@@ -247,7 +266,7 @@ fn every_released_finding_code_is_still_accepted() {
 }
 
 #[test]
-fn affected_still_has_every_released_json_field() {
+fn affected_command_still_prints_every_released_json_field() {
     for release in Release::that_changed(&["stored", "mixed-output/affected.json"]) {
         let done = run(
             release.mixed_workspace().root(),
@@ -257,11 +276,12 @@ fn affected_still_has_every_released_json_field() {
     }
 }
 
-/// If a fingerprint changed, a GitLab merge request would show an old finding as both fixed and new.
+/// If a fingerprint changed, a GitLab merge request would show an old finding as both fixed and
+/// new.
 #[test]
-fn released_inventories_satisfy_require_states_and_keep_their_fingerprints() {
+fn gitlab_fingerprints_match_those_of_earlier_releases() {
     for release in Release::that_changed(&["organization/stored", "organization/gitlab.json"]) {
-        let workspace = incidents_with_inventories(release);
+        let workspace = breaking_changes_cached_by(release);
         let done = run(
             workspace.root(),
             &["check", "--format", "gitlab", "--require-states"],
@@ -289,8 +309,8 @@ fn module_downloaded_by_a_release_is_still_read() {
     }
 }
 
-/// Returns the workspace in `moves.txt`, where four resources were cut from one stack and pasted into
-/// another, with a release's inventories.
+/// Returns the workspace in `moves.txt`, where four resources were cut from one stack and pasted
+/// into another, with the state that `release` cached.
 fn pasted_blocks(release: Release) -> Example {
     let workspace = Example::empty();
     write_files(workspace.root(), include_str!("../../released/moves.txt"));
@@ -299,7 +319,7 @@ fn pasted_blocks(release: Release) -> Example {
 }
 
 #[test]
-fn unfinished_move_is_found_in_released_inventories_and_suppressed_by_their_baseline() {
+fn unfinished_move_findings_still_match_released_reports_and_baselines() {
     for release in Release::that_changed(&["moves"]) {
         let workspace = pasted_blocks(release);
         let report = json(&run(workspace.root(), &["check", "--format", "json"]));
@@ -312,7 +332,7 @@ fn unfinished_move_is_found_in_released_inventories_and_suppressed_by_their_base
 }
 
 #[test]
-fn finish_move_writes_the_same_blocks_from_released_inventories() {
+fn finish_move_prints_the_same_diff_as_earlier_releases() {
     for release in Release::that_changed(&["moves"]) {
         let done = run(pasted_blocks(release).root(), &["finish-move"]);
         let expected = release.read("moves/finish-move.diff");

@@ -1,5 +1,6 @@
-//! Tests that `export`, `graph` and `explain` show dependencies created by
-//! `terraform_remote_state`. In the workspace, `live/web` reads the state of `live/account`.
+//! Tests that `export`, `graph` and `explain` show the dependency that a `terraform_remote_state`
+//! block creates. The workspace is `tests/example`, plus such a block through which `live/web`
+//! reads the state of `live/account`. `live/web` also depends on individual objects of that stack.
 
 use gantrycd_support::example::Example;
 
@@ -8,13 +9,15 @@ use super::{json, run};
 const READER: &str = "data.terraform_remote_state.account";
 
 #[test]
-fn export_lists_a_remote_state_dependency_with_its_own_kind() {
+fn export_distinguishes_remote_state_dependencies_from_inferred_ones() {
     let example = Example::with_remote_state();
     let export = json(&run(example.root(), &["export", "--format", "json"]));
     let dependencies = export["dependencies"].as_array().unwrap().iter();
-    let others: Vec<_> = dependencies
+    // Dependencies on individual objects have the kind `inferred`.
+    let explicit: Vec<_> = dependencies
         .filter(|dependency| dependency["kind"] != "inferred")
         .collect();
+    // This one is on a whole state, so the fields that describe an object are null.
     let expected = json!({
         "kind": "remote-state",
         "reader": { "stack": "live/web", "address": READER },
@@ -23,12 +26,13 @@ fn export_lists_a_remote_state_dependency_with_its_own_kind() {
         "cloud_identity_realm": null,
         "type": null,
     });
-    assert_eq!(others, [&expected]);
+    assert_eq!(explicit, [&expected]);
 }
 
 #[test]
-fn graph_explain_and_export_show_which_stack_state_is_read() {
+fn commands_name_the_stack_that_a_remote_state_block_reads() {
     let example = Example::with_remote_state();
+    // Each case is a command, and part of its output.
     for (arguments, expected) in [
         (
             &["graph", "--format", "svg"][..],

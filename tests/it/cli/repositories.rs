@@ -1,6 +1,14 @@
 //! Tests for directories that contain several repositories, a second checkout of the same
-//! repository, or copies that Git ignores. `two_repositories()` creates a parent directory with the
-//! repositories `platform` and `shop`, where `shop/orders` looks up a topic in `platform/events`.
+//! repository, or copies that Git ignores.
+//!
+//! `two_repositories()` creates a parent directory with the repositories `platform` and `shop`.
+//! Stack `platform/events` manages the SNS topic `events` (the block `TOPIC`), and `shop/orders`
+//! looks it up (`READER`). `add_stack(parent, directory, state_key, main_tf)` adds another stack.
+//! Each stack has a `setup.tf` with an S3 backend and a provider for account 111122223333, and no
+//! state.
+//!
+//! `with_second_checkouts()` adds two more checkouts of `platform`: the clone `platform-clone` and
+//! the worktree `fix`.
 
 use std::fs;
 
@@ -63,6 +71,7 @@ fn import_bucket(parent: &Example, directory: &str, stack: &str, name: &str) {
 #[test]
 fn cached_state_is_read_from_each_repository_and_from_their_parent() {
     let parent = two_repositories();
+    // Make the root of `shop` a stack too, and import state from three different directories.
     add_stack(&parent, "shop", "root", "");
     import_bucket(&parent, "platform", "events", "logs");
     import_bucket(&parent, "shop", ".", "logs");
@@ -82,6 +91,7 @@ fn cached_state_is_read_from_each_repository_and_from_their_parent() {
 #[test]
 fn settings_apply_only_within_their_own_repository() {
     let parent = two_repositories();
+    // Both repositories get a stack `named`, whose topic is named by a variable, and a stack `old`.
     let named = format!(
         "variable \"name\" {{}}\n{}",
         TOPIC.replace(r#"= "events""#, "= var.name")
@@ -101,6 +111,7 @@ fn settings_apply_only_within_their_own_repository() {
         }
     "#};
     parent.write("shop/gantrycd.hcl", settings);
+    // Only `shop/old` is excluded, and only `shop/named` gets the variable and the lower severity.
     let all = [
         "platform/events",
         "platform/named",
@@ -114,8 +125,10 @@ fn settings_apply_only_within_their_own_repository() {
         "hint duplicate-identity shop/named/main.tf",
     ];
     assert_eq!(findings(&parent, "check"), duplicate);
+    // `gantrycd-ls init` refuses to write settings above a repository that has its own.
     assert_eq!(run(parent.root(), &["init"]).code, Some(2));
 
+    // A misspelled setting is reported in the nested file.
     parent.write("shop/gantrycd.hcl", "exlude = []\n");
     assert_eq!(
         findings(&parent, "check"),
@@ -139,6 +152,7 @@ fn root_settings_apply_unless_a_nested_gantrycd_hcl_overrides_them() {
         TOPIC.replace(r#"= "events""#, "= var.name"),
     );
     parent.write("shop/orders/env/prod.hcl", "key = \"orders\"\n");
+    // With these settings, `shop/orders@prod` manages the same topic as `platform/events`.
     let root = indoc! {r#"
         checks { duplicate-identity = "warning" }
         scopes = { aws = "111122223333" }
@@ -160,6 +174,7 @@ fn root_settings_apply_unless_a_nested_gantrycd_hcl_overrides_them() {
             r#"checks { duplicate-identity = { exclude = ["orders/*"] } }"#,
             "warning",
         ),
+        // A different name or account resolves the duplicate.
         (r#"variables = { name = "orders" }"#, ""),
         (r#"stack "orders" { variables = { name = "orders" } }"#, ""),
         (r#"scopes = { aws = "444455556666" }"#, ""),
@@ -175,11 +190,13 @@ fn root_settings_apply_unless_a_nested_gantrycd_hcl_overrides_them() {
         assert_eq!(found.join(" "), severities, "{nested}");
     }
 
+    // Turning the check off at the root also applies to both repositories.
     parent.write("shop/gantrycd.hcl", "");
     for check in [r#""off""#, r#"{ exclude = ["platform/**", "shop/**"] }"#] {
         parent.write("gantrycd.hcl", root.replace("\"warning\"", check));
         assert_eq!(findings(&parent, "check"), NOTHING, "{check}");
     }
+    // Without the root's backend files, the stack loses its `@prod` environment.
     parent.write(
         "shop/gantrycd.hcl",
         r#"stack "orders" { backend_files = [] }"#,
@@ -191,9 +208,12 @@ fn root_settings_apply_unless_a_nested_gantrycd_hcl_overrides_them() {
 fn account_ids_match_across_repositories_but_scope_labels_do_not() {
     let parent = two_repositories();
     parent.write("shop/orders/main.tf", TOPIC);
+    // Comment out `allowed_account_ids`, so that only `scopes` says which account is used.
     for file in ["platform/events/setup.tf", "shop/orders/setup.tf"] {
         parent.write(file, parent.read(file).replace("allowed_", "# allowed_"));
     }
+    // A label such as `prod` may mean a different account in each repository, so only the real ID
+    // makes the topics a duplicate.
     for (scope, code) in [("prod", 0), ("111122223333", 1)] {
         for file in ["platform/gantrycd.hcl", "shop/gantrycd.hcl"] {
             parent.write(file, format!("scopes = {{ aws = {scope:?} }}\n"));
@@ -210,17 +230,19 @@ fn account_ids_match_across_repositories_but_scope_labels_do_not() {
 }
 
 #[test]
-fn since_compares_each_repository_with_its_own_revision() {
+fn since_option_compares_each_repository_with_its_own_revision() {
     let parent = with_second_checkouts();
+    // Delete the topic that `shop/orders` looks up.
     parent.write("platform/events/main.tf", "");
     let found = findings(&parent, "check --since=HEAD");
     assert_eq!(found, ["warning breaks-reader platform/events/setup.tf"]);
+    // An unknown revision is reported with the name of the repository.
     let unknown = run(parent.root(), &["check", "--since=unknown"]);
     assert!(unknown.err.contains("error: platform: "), "{unknown:?}");
 }
 
 #[test]
-fn since_detects_edits_in_a_clone_nested_inside_another_repository() {
+fn since_option_detects_edits_in_a_clone_nested_inside_another_repository() {
     let parent = two_repositories();
     parent.write(".gitignore", "/platform\n/shop\n");
     git::run(parent.root(), "init --initial-branch=outer");
@@ -230,6 +252,7 @@ fn since_detects_edits_in_a_clone_nested_inside_another_repository() {
         findings(&parent, "check --since=HEAD"),
         ["warning breaks-reader platform/events/setup.tf"]
     );
+    // The branch `outer` doesn't exist in the nested clones, so they can't be compared with it.
     let checked = run(parent.root(), &["check", "--since=outer"]);
     assert!(
         checked.code == Some(0) && checked.out.contains("not checked: platform"),
@@ -238,7 +261,7 @@ fn since_detects_edits_in_a_clone_nested_inside_another_repository() {
 }
 
 #[test]
-fn one_repository_cannot_disable_a_provider_for_another() {
+fn settings_in_one_repository_cannot_turn_off_aws_checks_in_another() {
     let parent = two_repositories();
     parent.write(
         "shop/gantrycd.hcl",
@@ -248,6 +271,7 @@ fn one_repository_cannot_disable_a_provider_for_another() {
             }
         "#},
     );
+    // This duplicate in `platform` must still be reported, although `shop` turned AWS off.
     add_stack(&parent, "platform/second", "second", TOPIC);
     let checked = run(parent.root(), &["check"]);
     assert!(
@@ -258,7 +282,8 @@ fn one_repository_cannot_disable_a_provider_for_another() {
 
 #[test]
 fn variable_files_inside_one_stack_do_not_affect_other_stacks() {
-    // A top-level `env` folder might override the default in `named`, which hides the duplicate.
+    // By default, the topic in `named` duplicates the one in `events`, which is two findings. A
+    // top-level `env` folder might override that default, but one inside `events` can't.
     for (folder, count) in [("events/env", 2), ("env", 0)] {
         let parent = two_repositories();
         let named = format!(
@@ -275,12 +300,14 @@ fn variable_files_inside_one_stack_do_not_affect_other_stacks() {
 fn a_second_checkout_is_skipped_unless_the_command_runs_inside_it() {
     let parent = with_second_checkouts();
     assert_eq!(stacks(&parent, "."), ["platform/events", "shop/orders"]);
+    // `status` lists the checkouts that were skipped.
     assert!(
         run(parent.root(), &["status"])
             .err
             .contains(": fix and platform-clone\n")
     );
 
+    // The same goes for a worktree inside the repository.
     git::run(&parent.path("shop"), "worktree add inner");
     parent.write("shop/gantrycd.hcl", "");
     add_stack(&parent, "shop/inner/new", "new", "");
@@ -302,6 +329,8 @@ fn a_clone_with_a_differently_named_origin_is_not_skipped_as_a_second_checkout()
     let parent = two_repositories();
     git::run(parent.root(), "clone platform search");
     parent.write("search/events/main.tf", TOPIC.replace("events", "queries"));
+    // A clone that is still called `platform` is skipped. Under another name it is analyzed, and
+    // its copied backend causes a `shared-state` finding in both stacks.
     for (origin, count) in [
         ("git@work:acme/platform.git", 0),
         ("git@work:fork/platform", 0),
@@ -323,12 +352,14 @@ fn a_clone_with_a_differently_named_origin_is_not_skipped_as_a_second_checkout()
 fn a_git_ignored_directory_is_a_stack_only_with_its_own_state_or_a_stack_block() {
     let parent = two_repositories();
     parent.write("platform/.gitignore", ".history/\nout\n");
+    // An editor's half-written backup has the same backend key as `events`, so it is a copy.
     add_stack(
         &parent,
         "platform/.history/events",
         "events",
         "resource \"half",
     );
+    // A generated stack has its own key, so it is analyzed along with the module that it calls.
     add_stack(
         &parent,
         "platform/out/generated",
@@ -336,6 +367,7 @@ fn a_git_ignored_directory_is_a_stack_only_with_its_own_state_or_a_stack_block()
         "module \"m\" { source = \"../m\" }\n",
     );
     parent.write("platform/out/m/main.tf", TOPIC);
+    // This directory has no backend or state, so it is skipped.
     parent.write(
         "platform/out/plain/main.tf",
         format!("provider \"aws\" {{}}\n{READER}"),
@@ -352,6 +384,7 @@ fn a_git_ignored_directory_is_a_stack_only_with_its_own_state_or_a_stack_block()
             .contains("Git-ignored copy: out/plain")
     );
 
+    // A `stack` block makes it a third stack, unless the block matches everything.
     for (label, count) in [("**", 2), ("out/*", 3), ("out/plain", 3)] {
         parent.write(
             "platform/gantrycd.hcl",
@@ -359,6 +392,7 @@ fn a_git_ignored_directory_is_a_stack_only_with_its_own_state_or_a_stack_block()
         );
         assert_eq!(stacks(&parent, "platform").len(), count, "{label}");
     }
+    // So does a state file.
     parent.remove("platform/gantrycd.hcl");
     parent.write(
         "platform/out/plain/terraform.tfstate",
@@ -368,9 +402,11 @@ fn a_git_ignored_directory_is_a_stack_only_with_its_own_state_or_a_stack_block()
 }
 
 #[test]
-fn gitignore_does_not_hide_tracked_directories_or_those_outside_a_repository() {
+fn gitignore_only_hides_untracked_stacks_inside_a_repository() {
     let parent = two_repositories();
     parent.write("platform/.gitignore", "env\n");
+    // This stack has the same backend key as `events`, so it is skipped as a copy while Git ignores
+    // it.
     add_stack(&parent, "platform/env/prod", "events", "");
     assert_eq!(stacks(&parent, "platform"), ["events"]);
     git::run(&parent.path("platform"), "add --force env");
@@ -380,9 +416,10 @@ fn gitignore_does_not_hide_tracked_directories_or_those_outside_a_repository() {
 }
 
 #[test]
-fn an_unknown_backend_key_is_not_enough_to_treat_an_ignored_stack_as_a_copy() {
+fn git_ignored_stack_with_a_partial_backend_is_not_mistaken_for_a_copy() {
     let parent = two_repositories();
     parent.write("platform/.gitignore", ".history\nbuild\n");
+    // Without a `key`, all four backends look alike.
     let setup = parent
         .read("platform/events/setup.tf")
         .replace("key =", "# key =");
@@ -390,17 +427,19 @@ fn an_unknown_backend_key_is_not_enough_to_treat_an_ignored_stack_as_a_copy() {
         parent.write(&format!("platform/{directory}/setup.tf"), &setup);
         parent.write(&format!("platform/{directory}/main.tf"), TOPIC);
     }
-    let has_gap = || {
+    // `build/events.old` and `.history/c` look like copies by their paths. They are left out, and
+    // the report mentions a possible stack until they are excluded.
+    let reports_possible_stack = || {
         let report = run(&parent.path("platform"), &["check", "--format=json"]);
         report.out.contains("possible-stack")
     };
     assert_eq!(stacks(&parent, "platform"), ["build/b", "events"]);
-    assert!(has_gap());
+    assert!(reports_possible_stack());
 
     parent.write(
         "platform/gantrycd.hcl",
         r#"exclude = [".history", "build"]"#,
     );
     assert_eq!(stacks(&parent, "platform"), ["events"]);
-    assert!(!has_gap());
+    assert!(!reports_possible_stack());
 }

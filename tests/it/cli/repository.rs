@@ -1,5 +1,5 @@
-//! Tests for finding the repository root, and for the lines in which `check` reports what it
-//! couldn't check.
+//! Tests how commands find the root of a repository, and how they handle missing or unreadable
+//! inputs in it: state, encrypted files, and the variable files that `gantrycd.hcl` lists.
 
 use gantrycd_support::example::Example;
 use indoc::{formatdoc, indoc};
@@ -9,10 +9,11 @@ use super::run;
 const RESOURCE: &str = "resource \"aws_vpc\" \"v\" {}\n";
 
 #[test]
-fn root_is_marked_by_gantrycd_hcl_or_else_by_the_nearest_git_repository() {
+fn root_is_the_directory_with_gantrycd_hcl_or_else_the_nearest_git_repository() {
     let workspace = Example::empty();
     workspace.write("shop/live/a/main.tf", RESOURCE);
-    // Each case adds a file, and gives the stack's name relative to the resulting root.
+    // Each case adds a file to the previous ones, and gives the stack's name relative to the
+    // resulting root. `README.md` marks nothing, so the working directory is the root.
     for (marker, name) in [
         ("README.md", "."),
         ("shop/.git/HEAD", "live/a"),
@@ -31,7 +32,7 @@ fn root_is_marked_by_gantrycd_hcl_or_else_by_the_nearest_git_repository() {
 }
 
 #[test]
-fn a_single_stack_without_state_is_checked_with_a_hint_to_include_others() {
+fn checking_a_lone_stack_suggests_running_in_the_parent_directory() {
     let workspace = Example::empty();
     workspace.write(
         "backend.tf",
@@ -66,9 +67,11 @@ fn a_variable_file_encrypted_by_sops_is_not_a_syntax_error() {
     workspace.write("a/secrets.enc.tfvars", SOPS);
     let checked = run(workspace.root(), &["check", "--details"]);
     assert_eq!(checked.code, Some(0), "{checked:?}");
+    // The file is listed as not checked, without advice meant for a different tool.
     assert!(checked.out.contains("a/secrets.enc.tfvars"), "{checked:?}");
     assert!(!checked.out.contains("git-crypt"), "{checked:?}");
 
+    // Without the `sops` key, it is just JSON in a file that should be HCL.
     workspace.write("a/secrets.enc.tfvars", SOPS.replace("sops", "other"));
     assert!(run(workspace.root(), &["check"]).out.contains("[syntax]"));
 }
@@ -77,6 +80,7 @@ fn a_variable_file_encrypted_by_sops_is_not_a_syntax_error() {
 fn check_and_status_report_missing_state_and_git_crypt_files() {
     let workspace = Example::empty();
     workspace.write("a/main.tf", RESOURCE);
+    // This is how a file encrypted by git-crypt starts.
     workspace.write("a/secrets.tf", b"\0GITCRYPT\0\xff{");
     workspace.write("a/terraform.tfvars", b"\0GITCRYPT\0\xff{");
     let checked = run(workspace.root(), &["check"]);
@@ -96,6 +100,8 @@ fn check_and_status_report_missing_state_and_git_crypt_files() {
     }
     assert_eq!(run(workspace.root(), &["check", "--quiet"]).out, "");
 
+    // With the files readable and the state present, nothing is left to report. Merely mentioning
+    // `GITCRYPT` doesn't make a file encrypted.
     workspace.write("a/secrets.tf", "# GITCRYPT\n");
     workspace.remove("a/terraform.tfvars");
     workspace.write("a/terraform.tfstate", r#"{"version": 4, "resources": []}"#);
@@ -144,13 +150,14 @@ fn a_var_or_backend_file_that_is_a_broken_symlink_fails_the_check() {
                 .contains("[unreadable-file]: The file `a/prod.tfvars`"),
             "{checked:?}"
         );
+        // Creating the target repairs the link.
         workspace.write("secrets/prod.tfvars", "");
         assert_eq!(run(workspace.root(), &["check"]).code, Some(0));
     }
 }
 
 #[test]
-fn var_files_decide_a_value_unless_a_workflow_overrides_it() {
+fn var_files_setting_determines_a_variable_unless_a_workflow_overrides_it() {
     let workspace = Example::empty();
     let main = indoc! {r#"
         variable "realm" { default = "default!" }
@@ -160,12 +167,13 @@ fn var_files_decide_a_value_unless_a_workflow_overrides_it() {
     "#};
     workspace.write("a/main.tf", main);
     workspace.write("a/prod.tfvars", "realm = \"prod!\"\n");
-    // Both realms are malformed, so the report quotes whichever one is known to apply.
+    // A realm tag may not contain `!`, so the report quotes whichever value is known to apply.
     let reported_realms = || {
         let out = run(workspace.root(), &["check"]).out;
         let realms = ["default!", "prod!"].into_iter();
         String::from_iter(realms.filter(|realm| out.contains(realm)))
     };
+    // Without `var_files`, we can't tell whether the pipeline passes `prod.tfvars`.
     assert_eq!(reported_realms(), "");
     for (files, realm) in [("[]", "default!"), (r#"["prod.tfvars"]"#, "prod!")] {
         workspace.write(
@@ -178,6 +186,7 @@ fn var_files_decide_a_value_unless_a_workflow_overrides_it() {
         );
         assert_eq!(reported_realms(), realm);
     }
+    // A workflow that passes `-var` makes the value uncertain again.
     workspace.write(
         ".github/workflows/deploy.yml",
         indoc! {"

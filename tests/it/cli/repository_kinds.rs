@@ -7,8 +7,10 @@ use indoc::{formatdoc, indoc};
 use crate::cli::{json, run};
 
 #[test]
-fn shared_state_is_one_text_report_but_a_json_finding_per_stack() {
+fn shared_state_is_reported_once_in_text_but_per_stack_in_json() {
     let workspace = Example::empty();
+    // The stacks declare different resources but use the same backend key, as after copying a
+    // directory.
     for name in ["a", "b"] {
         let text = formatdoc! {r#"
             terraform {{
@@ -34,6 +36,7 @@ fn shared_state_is_one_text_report_but_a_json_finding_per_stack() {
 #[test]
 fn terraform_0_11_syntax_fails_the_check_only_for_later_versions() {
     let workspace = Example::empty();
+    // A dotted argument name such as `a.b` is only valid up to Terraform 0.11.
     workspace.write(
         "main.tf",
         indoc! {r#"
@@ -50,7 +53,7 @@ fn terraform_0_11_syntax_fails_the_check_only_for_later_versions() {
 }
 
 #[test]
-fn a_library_of_modules_has_no_stack_and_passes() {
+fn check_passes_in_a_module_library_without_stacks() {
     let workspace = Example::empty();
     for directory in ["modules/vpc", "examples/vpc"] {
         let path = format!("{directory}/main.tf");

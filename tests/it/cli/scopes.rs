@@ -1,6 +1,7 @@
-//! Tests for scopes (accounts, projects and subscriptions) on the command line: the `scopes` that
-//! `init` proposes, the `--scope` option, and how an unknown scope is reported. A scope is set to
-//! either a real ID or a *label*, which is an arbitrary name such as `prod`.
+//! Tests for *scopes*. Two IAM policies with the same name only conflict in the same AWS account,
+//! so we need to know each stack's account, or scope. The `scopes` setting gives either a real ID
+//! or a *label*, an arbitrary name such as `prod`. These tests cover the scopes that `gantrycd-ls
+//! init` writes, the `--scope` option, and the `unknown-scope` note.
 
 use gantrycd_support::example::Example;
 use indoc::{formatdoc, indoc};
@@ -57,7 +58,7 @@ fn codes(checked: &Run) -> String {
 }
 
 #[test]
-fn a_copied_stack_is_only_a_note_until_init_sets_its_account() {
+fn possible_duplicate_is_only_a_note_until_the_account_is_set() {
     let workspace = copied_stack();
     let checked = check(&workspace, &[]);
     assert_eq!(
@@ -65,11 +66,14 @@ fn a_copied_stack_is_only_a_note_until_init_sets_its_account() {
         (Some(0), "unknown-scope")
     );
     let report = json(&checked);
+    // The fixes declare the same account, declare a different one, or add an ignore comment.
     assert_eq!(report["findings"][0]["fixes"].as_array().unwrap().len(), 3);
+    // The list of what wasn't checked (`gaps`) recommends `gantrycd-ls init`.
     let gaps = report["summary"]["coverage"]["gaps"].as_array().unwrap();
     let gap = gaps.iter().find(|gap| gap["reason"] == "unknown-scope");
     assert_eq!(gap.unwrap()["command"], "gantrycd-ls init");
 
+    // The only account in sight is the one in the state of `a`, so `init` proposes it for `b`.
     assert_eq!(run(workspace.root(), &["init"]).code, Some(0));
     let expected = indoc! {r#"
         stack "b" {
@@ -86,14 +90,18 @@ fn a_copied_stack_is_only_a_note_until_init_sets_its_account() {
 }
 
 #[test]
-fn init_infers_scopes_from_profiles_and_workflow_roles_and_asks_for_the_rest() {
+fn init_infers_accounts_from_aws_profiles_and_workflow_roles() {
     let workspace = copied_stack();
+    // These two share a profile, whose name becomes their label.
     for name in ["team/one", "team/two"] {
         write_policy(&workspace, name, r#"profile = "team""#);
     }
+    // `deployed` gets its account from the role in its workflow. The role of `matrix` is computed,
+    // and `prod` has no workflow, so `init` has to ask about those.
     for name in ["deployed", "matrix", "prod"] {
         write_policy(&workspace, name, "");
     }
+    // `a`, `b` and `c` need no setting, because their state shows three different accounts.
     write_policy(&workspace, "c", r#"profile = "c""#);
     write_state(&workspace, "c", "999999999999");
     write_state(&workspace, "b", "888888888888");
@@ -133,7 +141,7 @@ fn init_infers_scopes_from_profiles_and_workflow_roles_and_asks_for_the_rest() {
 }
 
 #[test]
-fn init_infers_no_scope_from_a_default_profile_or_one_shared_by_environments() {
+fn init_does_not_infer_an_account_from_an_ambiguous_aws_profile() {
     let workspace = Example::empty();
     write_policy(&workspace, "usual", r#"profile = "default""#);
     write_policy(&workspace, "shared", r#"profile = "deploy""#);
@@ -148,6 +156,7 @@ fn init_infers_no_scope_from_a_default_profile_or_one_shared_by_environments() {
     workspace.write("gantrycd.hcl", settings);
     let out = run(workspace.root(), &["init"]).out;
     assert_eq!(workspace.read("gantrycd.hcl"), settings);
+    // The settings are unchanged, and the output names the stacks instead.
     assert!(out.contains("shared@dev") && out.contains("usual"), "{out}");
 }
 
@@ -172,6 +181,7 @@ fn scope_option_sets_the_account_of_a_plan_unless_the_provider_contradicts_it() 
         codes(&check(&workspace, &["--plan", "b=plan.json"])),
         "unknown-scope"
     );
+    // `--scope` overrides this setting. Stack `a` is in account 111122223333.
     workspace.write(
         "gantrycd.hcl",
         "stack \"b\" { scopes = { aws = \"other\" } }\n",
@@ -179,6 +189,7 @@ fn scope_option_sets_the_account_of_a_plan_unless_the_provider_contradicts_it() 
     assert_eq!(codes(&with_scope("aws=111122223333")), "duplicate-identity");
     assert_eq!(codes(&with_scope("aws=444455556666")), "");
 
+    // An account in the provider block wins over `--scope`.
     write_policy(&workspace, "b", r#"allowed_account_ids = ["111122223333"]"#);
     let contradicted = with_scope("aws=444455556666");
     assert_eq!(codes(&contradicted), "duplicate-identity");
@@ -188,9 +199,11 @@ fn scope_option_sets_the_account_of_a_plan_unless_the_provider_contradicts_it() 
             .contains("--scope aws is ignored for stack `b`"),
         "{contradicted:?}"
     );
+    // The value must be a known provider and a scope.
     for wrong in ["aws", "aws=", "awz=1"] {
         assert_eq!(with_scope(wrong).code, Some(2), "{wrong}");
     }
+    // `--scope` requires `--plan`.
     assert_eq!(check(&workspace, &["--scope", "aws=1"]).code, Some(2));
 }
 
@@ -200,6 +213,8 @@ fn scope_labels_do_not_change_the_export() {
     write_policy(&workspace, "c", "");
     let export = || run(workspace.root(), &["export", "--format", "json"]).out;
     let before = export();
+    // `b` and `c` share the label `x`, so `check` reports a duplicate. `null` leaves `a` without a
+    // label.
     workspace.write(
         "gantrycd.hcl",
         indoc! {r#"
@@ -211,8 +226,10 @@ fn scope_labels_do_not_change_the_export() {
     assert_eq!(export(), before);
 }
 
+/// Two backend files outside the stack's directory may or may not both be used with it. If they
+/// are, the two deployments create the same policy. The test shows three ways to establish that.
 #[test]
-fn shared_backend_files_cause_a_duplicate_only_if_both_are_known_to_be_used() {
+fn two_backend_files_cause_a_duplicate_only_if_both_are_known_to_be_used() {
     let workspace = Example::empty();
     for name in ["blog", "shop"] {
         workspace.write(
@@ -242,14 +259,15 @@ fn shared_backend_files_cause_a_duplicate_only_if_both_are_known_to_be_used() {
         codes(&check(&workspace, &[]))
     };
     assert_eq!(codes_with(""), "");
+    // First, the settings name both deployments.
     let both = indoc! {r#"
         stack "services/scanner@blog" { tool = "tofu" }
         stack "services/scanner@shop" { tool = "tofu" }
     "#};
     assert_eq!(codes_with(both), "duplicate-identity");
 
-    // A backend file that sets the state key can only belong to one directory.
-    let write_keys = |block: &str, key: &str| {
+    // Rewrites the stack's backend block, and appends `key` to both backend files.
+    let write_backends = |block: &str, key: &str| {
         workspace.write(
             "services/scanner/main.tf",
             [block, provider, POLICY].concat(),
@@ -259,13 +277,15 @@ fn shared_backend_files_cause_a_duplicate_only_if_both_are_known_to_be_used() {
             workspace.write(&format!("backends/{name}.s3.tfbackend"), text);
         }
     };
-    write_keys(
+    // Second, the files set the state key, so they can only belong to this one directory.
+    write_backends(
         &backend.replace(r#"key = "scanner""#, ""),
         "key = \"scanner\"\n",
     );
     assert_eq!(codes_with(""), "duplicate-identity");
-    write_keys(backend, "");
+    write_backends(backend, "");
 
+    // Third, there is a workflow for each file. One workflow isn't enough.
     for name in ["blog", "shop"] {
         let workflow = formatdoc! {"
             on: push

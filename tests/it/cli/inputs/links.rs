@@ -1,6 +1,9 @@
-//! Tests for inputs that are symbolic links, pipes, or paths that the user has no permission to
-//! read. In `two_stacks()`, stack `a` manages a bucket and `b` has no state yet, so a `DUPLICATE`
-//! result shows that the state which a test gave to `b` was read.
+//! Tests for inputs that are symlinks, named pipes, or paths that the user has no permission to
+//! read.
+//!
+//! In `two_stacks()`, stack `a` manages a bucket and `b` has no state yet. `state(lineage)` and
+//! `shown_state()` contain that bucket, as a state file and as `show -json` output. So if the
+//! finding codes equal `DUPLICATE`, the state that a test gave to `b` was read.
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, symlink};
@@ -10,6 +13,9 @@ use std::process::Command;
 use indoc::formatdoc;
 
 use super::*;
+
+/// The user and group ID of `nobody`.
+const NOBODY: u32 = 65534;
 
 /// Creates a symlink at `path`, along with its parent directories.
 fn link(workspace: &Example, path: &str, target: impl AsRef<std::path::Path>) {
@@ -23,17 +29,20 @@ fn symlinked_state_belongs_to_the_stack_that_contains_the_link() {
     let outside = Example::empty();
     outside.write("states/blue/terraform.tfstate", state("b"));
     outside.write("shown", shown_state());
+    // Each case is the link, its target, and the stack that receives the state. `b@blue` is the
+    // Terraform workspace `blue` in directory `b`.
     for (path, target, stack) in [
         ("b/terraform.tfstate", "states/blue/terraform.tfstate", "b"),
         ("b/state.json", "shown", "b"),
         ("b/terraform.tfstate.d", "states", "b@blue"),
         ("b/terraform.tfstate.d/green", "states/blue", "b@green"),
     ] {
-        for is_inside in [false, true] {
+        for is_target_in_workspace in [false, true] {
             let workspace = two_stacks();
             let mut directory = outside.root().to_owned();
-            if is_inside {
+            if is_target_in_workspace {
                 workspace.write("kept/shown", shown_state());
+                // A `.tfstate` file that nothing links to would be listed as a stack of its own.
                 if target != "shown" {
                     workspace.write("kept/states/blue/terraform.tfstate", state("b"));
                 }
@@ -47,8 +56,9 @@ fn symlinked_state_belongs_to_the_stack_that_contains_the_link() {
 }
 
 #[test]
-fn a_destruction_is_detected_from_symlinked_state() {
+fn destroying_a_shared_bucket_is_detected_from_symlinked_state() {
     let workspace = two_stacks();
+    // `b` has the bucket in its state but no block for it, so its next apply destroys it.
     workspace.write("b/main.tf", "locals {}\n");
     workspace.write("states/b.tfstate", state("b"));
     link(&workspace, "b/terraform.tfstate", "../states/b.tfstate");
@@ -61,12 +71,14 @@ fn a_destruction_is_detected_from_symlinked_state() {
 }
 
 #[test]
-fn stacks_linked_to_one_state_file_report_shared_state_instead_of_duplicates() {
+fn stacks_symlinked_to_one_state_file_are_reported_as_sharing_state() {
     let workspace = two_stacks();
     link(&workspace, "b/terraform.tfstate", "../a/terraform.tfstate");
+    // A second name for a stack's own state must not become a third stack.
     link(&workspace, "a/latest.tfstate", "terraform.tfstate");
     assert_eq!(stack_names(&workspace), ["a", "b"]);
     assert_eq!(codes(&workspace), ["shared-state"; 2]);
+    // Sharing a state is harmless once both configurations are identical.
     workspace.write("b/main.tf", BUCKET);
     assert!(codes(&workspace).is_empty());
 }
@@ -87,6 +99,7 @@ fn remote_state_path_may_name_the_symlink_or_its_target() {
             "#},
         );
         let graph = json(&run(workspace.root(), &["graph", "--format", "json"]));
+        // The `owner` is the stack whose state is read.
         assert_eq!(graph["dependencies"][0]["owner"], "b", "{path}");
     }
 }
@@ -97,6 +110,7 @@ fn symlinked_cached_and_external_state_is_read() {
     outside.write("real/b.tfstate", state("b"));
     link(&outside, "linked/b.tfstate", "../real/b.tfstate");
     let workspace = two_stacks();
+    // An `external` block adds state files from outside the workspace, as stacks named `x:…`.
     let path = outside.path("linked/*.tfstate");
     workspace.write(
         "gantrycd.hcl",
@@ -109,6 +123,7 @@ fn symlinked_cached_and_external_state_is_read() {
     assert_eq!(stack_names(&workspace), ["a", "b", "x:b"]);
 
     let workspace = two_stacks();
+    // Cached state, which `refresh` saves in `.gantrycd/state`, may be in a symlinked directory.
     outside.write("inventories/c.json", r#"{"version": 1, "resources": []}"#);
     link(
         &workspace,
@@ -131,12 +146,14 @@ fn a_broken_symlink_is_reported_as_unreadable() {
         assert_eq!(codes(&workspace), [code], "{path}");
     }
     let workspace = two_stacks();
+    // A broken link to cached state is a fatal error rather than a finding.
     link(&workspace, ".gantrycd/state/b.json", "missing");
     assert_eq!(run(workspace.root(), &["check"]).code, Some(2));
 }
 
+/// Opening a pipe that has no writer would block forever.
 #[test]
-fn named_pipes_are_skipped() {
+fn check_skips_input_files_that_are_named_pipes() {
     let workspace = two_stacks();
     workspace.write("b/terraform.tfstate", state("b"));
     workspace.write(".gantrycd/schemas/real.json", "");
@@ -159,9 +176,9 @@ fn named_pipes_are_skipped() {
     assert_eq!(codes(&workspace), DUPLICATE);
 }
 
-/// Runs `check` with all permissions removed from the path `closed`, and returns the exit code and
+/// Runs `check` with all permissions removed from the path `denied`, and returns the exit code and
 /// all output. Root can read everything, so it runs the command as `nobody` instead.
-fn check_without_access(workspace: &Example, closed: &str) -> (Option<i32>, String) {
+fn check_without_access(workspace: &Example, denied: &str) -> (Option<i32>, String) {
     let set_mode = |path: &str, mode| {
         fs::set_permissions(workspace.path(path), Permissions::from_mode(mode)).unwrap();
     };
@@ -174,11 +191,11 @@ fn check_without_access(workspace: &Example, closed: &str) -> (Option<i32>, Stri
         command
             .arg("check")
             .current_dir(workspace.root())
-            .uid(65534)
-            .gid(65534);
+            .uid(NOBODY)
+            .gid(NOBODY);
         command.env("GANTRYCD_LS_NO_CACHE", "1");
     }
-    set_mode(closed, 0);
+    set_mode(denied, 0);
     let done = loop {
         match command.output() {
             // A process forked by another test may still have the copy open for writing.
@@ -186,7 +203,7 @@ fn check_without_access(workspace: &Example, closed: &str) -> (Option<i32>, Stri
             done => break done.unwrap(),
         }
     };
-    set_mode(closed, 0o755);
+    set_mode(denied, 0o755);
     (
         done.status.code(),
         String::from_utf8([done.stdout, done.stderr].concat()).unwrap(),
@@ -200,7 +217,8 @@ fn check_fails_when_permission_to_read_an_input_is_denied() {
         ".gantrycd/state/b.json",
         r#"{"version": 1, "resources": []}"#,
     );
-    for (closed, code, text) in [
+    // Each case is the unreadable path, the exit code and part of the output.
+    for (denied, code, text) in [
         (
             ".gantrycd",
             2,
@@ -215,10 +233,11 @@ fn check_fails_when_permission_to_read_an_input_is_denied() {
         ),
         ("b", 1, "warning[unreadable-file]: The directory `b`"),
     ] {
-        let (found, output) = check_without_access(&workspace, closed);
-        assert!(output.contains(text), "{closed}: {output}");
-        assert_eq!(found, Some(code), "{closed}");
+        let (exit_code, output) = check_without_access(&workspace, denied);
+        assert!(output.contains(text), "{denied}: {output}");
+        assert_eq!(exit_code, Some(code), "{denied}");
     }
+    // An excluded directory doesn't need to be readable.
     workspace.write("gantrycd.hcl", "exclude = [\"b\"]\n");
     assert_eq!(check_without_access(&workspace, "b").0, Some(0));
 }

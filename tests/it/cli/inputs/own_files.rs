@@ -1,13 +1,15 @@
-//! Tests for reading our own files, such as settings and baselines, when they are damaged or saved
-//! with Windows encodings and line endings. In `two_stacks()`, stacks `a` and `b` manage the same
-//! bucket, which is reported as `DUPLICATE` once `b` has state.
+//! Tests for files other than state, such as settings, baselines and caches, that are damaged or
+//! saved with Windows encodings and line endings. A baseline lists known findings to suppress.
+//!
+//! In `two_stacks()`, stack `a` manages a bucket. `state("b")` contains the same bucket, so once
+//! stack `b` has that state, the finding codes equal `DUPLICATE`.
 
 use indoc::indoc;
 
 use super::*;
 
-/// A malformed realm whose finding spans several lines, so that the flagged text includes line
-/// endings.
+/// A realm tag with the invalid value `a/b`. Its `malformed-realm` finding spans several lines, so
+/// the flagged text includes line endings.
 const MULTI_LINE_REALM: &str = indoc! {r#"
     resource "aws_vpc" "v" {
       tags = {
@@ -40,6 +42,7 @@ fn a_fix_keeps_the_encoding_of_a_file() {
             "# é\r\nvariables = [{{ name = \"A\", value = \"{value}\" }}]\r\n"
         ))
     };
+    // In HCL, a GitHub expression has to be escaped as `$${{ x }}`, which `--fix` does.
     workspace.write(".github/settings.hcl", settings("${{ x }}"));
     run(workspace.root(), &["check", "--fix"]);
     let fixed = std::fs::read(workspace.path(".github/settings.hcl")).unwrap();
@@ -58,10 +61,11 @@ fn utf16_configuration_is_rejected_as_it_is_by_terraform() {
 }
 
 #[test]
-fn a_baseline_is_read_in_any_encoding_and_with_wrapper_output() {
+fn a_baseline_is_read_despite_other_encodings_and_surrounding_log_lines() {
     let workspace = two_stacks();
     workspace.write("b/terraform.tfstate", state("b"));
     run(workspace.root(), &["check", "--write-baseline", "known"]);
+    // The forms are other encodings, and output with extra lines from a hook or CI wrapper.
     for (form, bytes) in saved_forms(&workspace.read("known")) {
         workspace.write("known", bytes);
         let checked = run(workspace.root(), &["check", "--baseline", "known"]);
@@ -97,6 +101,7 @@ fn an_old_baseline_for_a_crlf_file_still_suppresses_its_finding() {
 #[test]
 fn failing_to_write_to_stderr_does_not_change_the_exit_code() {
     let workspace = two_stacks();
+    // Each case is a command that prints to standard error, and its usual exit code.
     for (arguments, code) in [
         (&["check", "--stats"][..], 0),
         (&["check", "--write-baseline", "known"], 0),
@@ -106,6 +111,7 @@ fn failing_to_write_to_stderr_does_not_change_the_exit_code() {
         (&["graph", "--format", "dot", "--stack", "missing"], 1),
         (&["replay", "missing"], 2),
     ] {
+        // Every write to `/dev/full` fails.
         let full = std::fs::File::create("/dev/full").unwrap();
         let done = crate::cli::binary(workspace.root(), arguments)
             .stderr(full)
@@ -118,6 +124,7 @@ fn failing_to_write_to_stderr_does_not_change_the_exit_code() {
 #[test]
 fn corrupt_schema_and_github_caches_produce_warnings() {
     let workspace = two_stacks();
+    // These are the cached GitHub settings and a cached provider schema.
     workspace.write(".gantrycd/github.json", r#"{"version": 2}"#);
     workspace.write(".gantrycd/schemas/x.json", "{");
     let warnings = run(workspace.root(), &["check"]).err;

@@ -1,6 +1,9 @@
-//! Tests for reading state files, plans and cached state that were saved in different ways or are
-//! damaged. In `two_stacks()`, stack `a` manages a bucket and `b` has no state yet, so a
-//! `DUPLICATE` result shows that the state which a test gave to `b` was read.
+//! Tests for reading state files, plans and cached state that are damaged or were saved in unusual
+//! ways. `saved_forms` returns a text in other encodings, and surrounded by log lines.
+//!
+//! In `two_stacks()`, stack `a` manages a bucket and `b` has no state yet. `state(lineage)` and
+//! `shown_state()` contain that bucket, as a state file and as `show -json` output. So if the
+//! finding codes equal `DUPLICATE`, the state that a test gave to `b` was read.
 
 use std::fs::File;
 
@@ -19,7 +22,8 @@ fn sorted_plan() -> String {
 }
 
 #[test]
-fn state_is_read_in_any_encoding_and_with_wrapper_output() {
+fn state_is_read_despite_other_encodings_and_surrounding_log_lines() {
+    // The format must be recognized even if `format_version` isn't the first key.
     let values_first = format!(
         "{{\"values\":{},\"format_version\":\"1.0\"}}\n",
         shown_values()
@@ -40,7 +44,7 @@ fn state_is_read_in_any_encoding_and_with_wrapper_output() {
 }
 
 #[test]
-fn state_is_imported_in_any_encoding_and_with_wrapper_output() {
+fn import_state_accepts_other_encodings_and_surrounding_log_lines() {
     for (form, bytes) in saved_forms(&state("b")) {
         let workspace = two_stacks();
         workspace.write("saved", bytes);
@@ -61,13 +65,14 @@ fn state_is_imported_in_any_encoding_and_with_wrapper_output() {
 }
 
 #[test]
-fn a_plan_is_read_in_any_encoding_and_with_wrapper_output() {
+fn a_plan_is_read_despite_other_encodings_and_surrounding_log_lines() {
     let workspace = two_stacks();
     let check = || run(workspace.root(), &["check", "--plan", "b=saved"]);
     for (form, bytes) in saved_forms(&sorted_plan()) {
         workspace.write("saved", bytes);
         assert!(check().out.contains("error[duplicate-identity]"), "{form}");
     }
+    // Two plans in one file are rejected.
     workspace.write("saved", sorted_plan().repeat(2));
     assert_eq!(check().code, Some(2));
 }
@@ -75,11 +80,13 @@ fn a_plan_is_read_in_any_encoding_and_with_wrapper_output() {
 #[test]
 fn damaged_state_is_reported_with_its_path_and_the_reason() {
     let (shown, plan) = (shown_state(), sorted_plan());
+    // Each case is a file, its damaged content, and part of the expected message.
     for (file, bytes, problem) in [
         ("b/state.json", shown[..shown.len() / 2].into(), "truncated"),
         ("b/state.json", utf16(&shown[..30]), "truncated"),
         ("b/plan.json", plan[..20].into(), "truncated"),
         ("b/state.json", shown.repeat(2).into(), "more text"),
+        // A log prefix on the same line as the JSON can't be skipped.
         (
             "b/state.json",
             format!("12:00 STDOUT tofu: {shown}").into(),
@@ -95,6 +102,7 @@ fn damaged_state_is_reported_with_its_path_and_the_reason() {
             state("b").repeat(2).into(),
             "more text",
         ),
+        // The line number of the stray `x` includes the two lines that were skipped.
         (
             "b/terraform.tfstate",
             b"hook\n\n{\n  x\n}".to_vec(),
@@ -129,12 +137,15 @@ fn unreadable_state_outside_the_checked_path_produces_a_warning() {
             .starts_with("warning: b/terraform.tfstate: the file is truncated"),
         "{checked:?}"
     );
+    // Inside the checked path, it is reported as a finding instead.
     assert_eq!(run(workspace.root(), &["check", "b"]).err, "");
 }
 
 #[test]
 fn unrelated_json_files_are_not_mistaken_for_state() {
     let workspace = two_stacks();
+    // Each file resembles state in some way, by its keys or by being invalid JSON. None may be read
+    // as state, or reported as unreadable.
     for (name, text) in [
         (
             "policy",
@@ -167,8 +178,9 @@ fn unrelated_json_files_are_not_mistaken_for_state() {
 }
 
 #[test]
-fn malformed_resources_are_counted_and_the_others_compared() {
-    // Appends `entries` to the list of resources at a JSON pointer.
+fn malformed_resources_in_state_do_not_prevent_comparing_the_others() {
+    // Appends two malformed `entries` to the list of resources at a JSON pointer. This is done for
+    // each format: a state file, `show -json` output, and our own cached state.
     let with_malformed = |text: &str, pointer: &str, entries: [Value; 2]| {
         let mut document: Value = serde_json::from_str(text).unwrap();
         let resources = document
@@ -179,7 +191,7 @@ fn malformed_resources_are_counted_and_the_others_compared() {
         resources.extend(entries);
         document.to_string()
     };
-    let inventory = json!({ "version": 1, "resources": [
+    let cached = json!({ "version": 1, "resources": [
         { "address": "aws_s3_bucket.b", "cloud_identity_id": "arn:aws:s3:::files-one" },
     ]});
     let misspelled = json!({ "adress": "aws_vpc.v", "cloud_identity_id": "v" });
@@ -190,15 +202,11 @@ fn malformed_resources_are_counted_and_the_others_compared() {
         "/values/root_module/resources",
         [nameless, json!(7)],
     );
-    let inventory = with_malformed(
-        &inventory.to_string(),
-        "/resources",
-        [misspelled, json!(null)],
-    );
+    let cached = with_malformed(&cached.to_string(), "/resources", [misspelled, json!(null)]);
     for (file, text) in [
         ("b/terraform.tfstate", &state),
         ("b/state.json", &shown),
-        (".gantrycd/state/b.json", &inventory),
+        (".gantrycd/state/b.json", &cached),
         ("imported", &state),
     ] {
         let workspace = two_stacks();
@@ -211,6 +219,7 @@ fn malformed_resources_are_counted_and_the_others_compared() {
             [&DUPLICATE[..], &["unreadable-state"]].concat(),
             "{file}"
         );
+        // `--require-states` doesn't accept partly readable state.
         let checked = run(workspace.root(), &["check", "--require-states"]);
         assert!(
             checked.out.contains("2 resources in it are malformed"),
@@ -232,6 +241,8 @@ fn an_ephemeral_resource_in_state_is_not_reported_as_malformed() {
     }
 }
 
+/// macOS stores the metadata of `NAME` in a binary file `._NAME` on some file systems. The test
+/// puts one in each place where we look for files by pattern.
 #[test]
 fn macos_appledouble_files_are_skipped() {
     let workspace = two_stacks();

@@ -1,6 +1,8 @@
-//! Tests each kind of planned change, using small synthetic plans in the same format as real ones.
-//! `harms` returns what the findings say the apply would do to another stack, such as `destroys` or
-//! `overwrites`, or an empty string if it is harmless.
+//! Tests what `check --plan` reports for each kind of planned change, using small synthetic plans
+//! for stack `live/b` in the format of `terraform show -json`.
+//!
+//! `harms` runs the check, and returns what its findings say the apply would do to stack `live/a`,
+//! such as `destroys` or `overwrites`. An empty string means that the plan is harmless.
 
 use gantrycd_support::example::Example;
 use indoc::{formatdoc, indoc};
@@ -25,7 +27,8 @@ fn state(resources: &[&Value]) -> Value {
 }
 
 /// Creates stack `live/a`, which manages `shared`, and a plan for stack `live/b` that makes
-/// `change` to the same object.
+/// `change` to the same object. Unless the change creates the object, it is also in the plan's
+/// prior state, so both stacks manage it.
 fn workspace(shared: &Value, mut change: Value) -> Example {
     let example = Example::empty();
     example.write("gantrycd.hcl", "");
@@ -49,6 +52,7 @@ fn workspace(shared: &Value, mut change: Value) -> Example {
     example
 }
 
+/// Returns the IAM user `heron` in account 111122223333.
 fn user() -> Value {
     resource(
         "aws_iam_user",
@@ -78,7 +82,7 @@ fn objects_of_all_clouds() -> [Value; 3] {
 }
 
 #[test]
-fn each_plan_action_reports_the_expected_impact_in_all_three_clouds() {
+fn each_plan_action_on_a_shared_object_is_reported_with_its_impact() {
     for shared in objects_of_all_clouds() {
         let new = json!({ "name": "new" });
         for (change, expected) in [
@@ -95,6 +99,7 @@ fn each_plan_action_reports_the_expected_impact_in_all_three_clouds() {
                 json!({ "actions": ["delete", "create"], "after": new, "importing": {} }),
                 "destroys",
             ),
+            // The plan imports the object, although `live/a` already manages it.
             (
                 json!({ "actions": ["no-op"], "after": shared["values"], "importing": {} }),
                 "takes-over",
@@ -103,7 +108,9 @@ fn each_plan_action_reports_the_expected_impact_in_all_three_clouds() {
                 json!({ "actions": ["update"], "after": shared["values"] }),
                 "overwrites",
             ),
+            // Even without a change, both stacks keep managing the object.
             (json!({ "actions": ["no-op"] }), "overwrites"),
+            // Removing it from the state without destroying it resolves the duplicate.
             (json!({ "actions": ["forget"] }), ""),
         ] {
             assert_eq!(
@@ -151,7 +158,7 @@ fn deleting_a_resource_with_skip_destroy_is_not_a_destruction() {
 }
 
 #[test]
-fn an_ignore_comment_applies_unless_the_plan_deletes_the_object() {
+fn an_ignore_comment_hides_a_duplicate_unless_the_plan_deletes_the_object() {
     for (action, code) in [("no-op", 0), ("delete", 1)] {
         let example = workspace(&user(), json!({ "actions": [action] }));
         let block = example.read("live/b/main.tf");
@@ -175,9 +182,13 @@ fn a_created_object_conflicts_only_in_the_same_account_and_realm() {
     // Each case is the provider's arguments, the account in the plan's variables, the expected
     // harm, and whether the new user can be compared at all.
     for (settings, account, expected, is_compared) in [
+        // The name is taken in this account, so the apply fails.
         (allowed, "111122223333", "fails", true),
+        // The plan's value for `account` wins over the one in `terraform.tfvars`.
         (allowed, "444455556666", "", true),
+        // A different realm tag declares that this is a separate object.
         (&realm, "111122223333", "", true),
+        // This endpoint is still AWS, whereas the next one may be an emulator.
         (
             &formatdoc! {r#"
                 {allowed}
@@ -198,6 +209,7 @@ fn a_created_object_conflicts_only_in_the_same_account_and_realm() {
             "",
             false,
         ),
+        // Nothing reveals the provider's account.
         ("", "111122223333", "", false),
     ] {
         let example = workspace(&user(), creation());
@@ -215,6 +227,7 @@ fn a_created_object_conflicts_only_in_the_same_account_and_realm() {
             plan["variables"]["account"]["value"] = account.into()
         });
         assert_eq!(harms(&example), expected, "{settings} {account}");
+        // A resource that can't be compared is listed on standard error.
         assert_eq!(run_with_plan(&example, "check").err.is_empty(), is_compared);
     }
 }
@@ -251,14 +264,15 @@ fn creation_in_module(source: &str, provider_key: &str) -> Example {
 fn a_planned_conflict_in_an_uninstalled_module_is_reported_on_the_module_call() {
     let found = findings(&creation_in_module("shop/users/aws", "aws"));
     // The module call is on zero-based line 2, below the two provider blocks.
-    let own = found
+    let at_call = found
         .iter()
         .find(|it| it["path"] == "live/b/main.tf")
         .unwrap();
     assert_eq!(
-        (&own["harm"], &own["range"]["start"]["line"]),
+        (&at_call["harm"], &at_call["range"]["start"]["line"]),
         (&json!("fails"), &json!(2))
     );
+    // With the other provider, the account is unknown, so there is no evidence of a conflict.
     assert_eq!(
         harms(&creation_in_module("shop/users/aws", "aws.other")),
         ""
@@ -275,6 +289,8 @@ fn a_conflict_in_a_module_outside_the_checked_path_fails_the_check() {
 #[test]
 fn recreating_an_object_deleted_outside_terraform_is_not_predicted_to_fail() {
     let example = creation_in_module("shop/users/aws", "aws");
+    // The drift shows that the user no longer exists, so creating it succeeds. Afterwards both
+    // stacks manage it.
     edit_plan(&example, |plan| {
         plan["resource_drift"] = plan["resource_changes"].clone();
         plan["resource_drift"][0]["change"] = json!({ "actions": ["delete"] });
@@ -285,6 +301,7 @@ fn recreating_an_object_deleted_outside_terraform_is_not_predicted_to_fail() {
 #[test]
 #[ignore = "slow"]
 fn a_deletion_is_reported_without_revealing_a_sensitive_name() {
+    // This type has no ARN, so its ID comes from Terraform's `identity`, which repeats the name.
     let mut policy = resource(
         "aws_iam_role_policy",
         &json!({ "name": "heron", "role": "r" }),
@@ -296,6 +313,7 @@ fn a_deletion_is_reported_without_revealing_a_sensitive_name() {
             json!({ "actions": ["delete"], "before_sensitive": { "name": true } }),
         );
         assert_eq!(harms(&example), "destroys", "{shared}");
+        // No output of `check`, or of `explain` for this resource, may contain the name.
         assert_hidden(&example, "heron", &[shared["address"].as_str().unwrap()]);
     }
     let unchanged = workspace(
@@ -305,8 +323,10 @@ fn a_deletion_is_reported_without_revealing_a_sensitive_name() {
     assert_hidden(&unchanged, "heron", &[]);
 }
 
+/// The policy has no attributes to derive an ID from, so we can't tell whether another stack uses
+/// it.
 #[test]
-fn a_destroyed_resource_without_an_identity_is_listed_in_a_note() {
+fn destroying_a_resource_with_an_unknown_id_produces_a_note() {
     let example = workspace(
         &resource("aws_iam_role_policy", &json!({})),
         json!({ "actions": ["delete"] }),
@@ -319,10 +339,13 @@ fn a_destroyed_resource_without_an_identity_is_listed_in_a_note() {
 }
 
 #[test]
-fn only_the_plan_decides_whether_an_output_is_deleted() {
+fn the_plan_overrides_the_configuration_on_whether_an_output_is_deleted() {
+    // This recorded plan deletes the output `group_name`, which `live/a` reads. Declaring the
+    // output again in the configuration makes no difference.
     let example = case("deleted-output-is-read");
     example.write("live/b/outputs.tf", "output \"group_name\" { value = 1 }\n");
     assert_eq!(harms(&example), "breaks");
+    // The planned value is still null, so an update removes the output too.
     edit_plan(&example, |plan| {
         plan["output_changes"]["group_name"]["actions"] = json!(["update"])
     });
@@ -331,18 +354,20 @@ fn only_the_plan_decides_whether_an_output_is_deleted() {
         "breaks",
         "Terraform does not store a null output"
     );
+    // Conversely, an output that is only missing from the configuration isn't reported.
     example.remove("live/b/outputs.tf");
     edit_plan(&example, |plan| _ = plan["output_changes"].take());
     assert_eq!(harms(&example), "");
 }
 
 #[test]
-fn a_replacement_breaks_a_data_source_unless_it_finds_the_new_object() {
+fn replacing_an_object_breaks_a_data_source_unless_the_name_stays_the_same() {
     let values =
         json!({ "arn": "arn:aws:ec2:eu-west-1:111122223333:security-group/sg-1", "name": "web" });
     let shared = resource("aws_security_group", &values);
     let mut reader = shared.clone();
     reader["mode"] = "data".into();
+    // `live/a` looks up the security group `web`, which `live/b` replaces.
     // Each case is the new group's name if the plan knows it, the argument that sets the name, and
     // the expected harm.
     for (name, argument, expected) in [
@@ -369,12 +394,13 @@ fn a_replacement_breaks_a_data_source_unless_it_finds_the_new_object() {
         let has_warning = findings(&example)
             .iter()
             .any(|it| it["severity"] == "warning" && it["harm"] == "breaks");
+        // An unknown `name` may turn out to be `web` again, so only that case is a mere warning.
         assert_eq!(has_warning, (name, argument) == (None, "name"));
     }
 }
 
 #[test]
-fn a_plan_reveals_a_copied_backend_key_without_any_state() {
+fn shared_backend_is_reported_as_destructive_from_a_plan_alone() {
     let example = workspace(&user(), json!({ "actions": ["delete"] }));
     let backend = indoc! {r#"
         terraform {
@@ -384,6 +410,7 @@ fn a_plan_reveals_a_copied_backend_key_without_any_state() {
           }
         }
     "#};
+    // Both stacks use this backend, so the user that the plan deletes is in the state of `live/a`.
     example.write("live/a/backend.tf", backend);
     example.write(
         "live/b/main.tf",
@@ -414,8 +441,9 @@ fn a_renamed_stack_does_not_conflict_with_its_own_old_cached_state() {
         "#}
     };
     // `live/a` is renamed to `live/b`. Its old cached state is recognized as the same state if
-    // either the backend key or all objects match.
-    for (key, stored, exit_code) in [
+    // either the backend key or all objects match. Each case is the new backend's key, the objects
+    // in the old cached state, and the exit code. The plan only has the user.
+    for (key, cached, exit_code) in [
         (r#"key = "a""#, vec![&user, &bucket], 0),
         ("", vec![&user], 0),
         (r#"key = "b""#, vec![&user, &bucket], 1),
@@ -423,7 +451,7 @@ fn a_renamed_stack_does_not_conflict_with_its_own_old_cached_state() {
         let example = workspace(&user, json!({ "actions": ["no-op"] }));
         example.remove("live/a/terraform.tfstate");
         example.write("live/a/backend.tf", backend(r#"key = "a""#));
-        example.write("live/a/download", state(&stored).to_string());
+        example.write("live/a/download", state(&cached).to_string());
         let imported = run(
             example.root(),
             &["import-state", "live/a", "live/a/download"],
