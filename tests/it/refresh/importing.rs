@@ -1,4 +1,8 @@
 //! Tests for `import-state`, which caches state obtained some other way, such as from a colleague.
+//!
+//! `World::new` creates stacks with an `s3` backend and a fake `tofu`. `bucket(arn, serial)` builds
+//! a state with two resources, that bucket and a queue, and `arn(stack)` is the ARN of a stack's
+//! own bucket.
 
 use std::io::Write as _;
 use std::process::Stdio;
@@ -10,7 +14,7 @@ use serde_json::json;
 use crate::refresh::{Run, World, arn};
 
 /// Runs `import-state STACK -` with `text` on stdin.
-fn import_from_a_pipe(world: &World, stack: &str, text: &str) -> Run {
+fn import_from_stdin(world: &World, stack: &str, text: &str) -> Run {
     let mut command = world.command(&["import-state", stack, "-"]);
     let command = command
         .stdin(Stdio::piped())
@@ -48,41 +52,45 @@ fn show_output() -> String {
 }
 
 #[test]
-fn a_state_can_be_imported_from_a_file_or_a_pipe() {
+fn state_and_show_output_can_be_imported_from_a_file_or_stdin() {
     let world = World::new(&["a"]);
     world
         .outside
         .write("state.json", bucket(&arn("a"), 3).to_string());
+    // This file starts with a byte order mark, which must be skipped.
     world
         .outside
         .write("shown.json", format!("\u{feff}{}", show_output()));
-    let file = |name: &str| {
+    let import_file = |name: &str| {
         let path = world.outside.path(name);
         world.run(&["import-state", "a", path.to_str().unwrap()])
     };
-    let imported = file("state.json");
+    let imported = import_file("state.json");
     assert_eq!(
         (imported.code, &*imported.out),
         (Some(0), "a: 2 resources, serial 3\n")
     );
     let from_file = world.cached("a").unwrap();
-    let piped = import_from_a_pipe(&world, "a", &bucket(&arn("a"), 3).to_string());
+    let piped = import_from_stdin(&world, "a", &bucket(&arn("a"), 3).to_string());
     assert_eq!(
         (piped.code, &*piped.out),
         (Some(0), "a: 2 resources, serial 3\n")
     );
+    // Both imports cache the same thing, apart from the timestamp.
     let without_time = |it: Vec<u8>| {
-        let mut inventory: serde_json::Value = serde_json::from_slice(&it).unwrap();
-        assert!(inventory["cached_at"].take().is_u64());
-        inventory
+        let mut cached: serde_json::Value = serde_json::from_slice(&it).unwrap();
+        assert!(cached["cached_at"].take().is_u64());
+        cached
     };
     assert_eq!(
         without_time(world.cached("a").unwrap()),
         without_time(from_file)
     );
-    assert_eq!(file("shown.json").out, "a: 1 resource\n");
+
+    // The output of `terraform show -json` is accepted too, although it has no serial.
+    assert_eq!(import_file("shown.json").out, "a: 1 resource\n");
     assert_eq!(
-        import_from_a_pipe(&world, "a", &show_output()).out,
+        import_from_stdin(&world, "a", &show_output()).out,
         "a: 1 resource\n"
     );
     let status = world.run(&["status", "--format", "json"]);
@@ -91,12 +99,17 @@ fn a_state_can_be_imported_from_a_file_or_a_pipe() {
     assert_eq!(status["version"], 1);
     assert_eq!(state["path"], ".gantrycd/state/a.json");
     assert_eq!(
+        // `inventory` is the name of the format of cached state.
         (&state["format"], &state["serial"]),
         (&json!("inventory"), &json!(null))
     );
     assert_eq!(state["is_old"], false);
-    let other = import_from_a_pipe(&world, "a@dev", &show_output());
+
+    // `a@dev` is the Terraform workspace `dev` of stack `a`.
+    let other = import_from_stdin(&world, "a@dev", &show_output());
     assert_eq!(other.out, "a@dev: 1 resource\n");
+
+    // Sensitive values are neither written to disk nor shown.
     world.expect_no_secrets();
     let explained = world.run(&["explain", "a/aws_s3_bucket.b"]);
     assert!(
@@ -104,17 +117,17 @@ fn a_state_can_be_imported_from_a_file_or_a_pipe() {
         "{}",
         explained.out
     );
-    assert_eq!(world.take_calls(), [""; 0]);
+    assert_eq!(world.take_calls(), [""; 0], "importing ran `tofu`");
 }
 
 #[test]
-fn an_invalid_state_is_refused_and_the_cached_one_stays() {
+fn importing_invalid_state_fails_and_leaves_the_cache_unchanged() {
     let world = World::new(&["a"]);
     let whole = bucket(&arn("a"), 3).to_string();
-    assert_eq!(import_from_a_pipe(&world, "a", &whole).code, Some(0));
+    assert_eq!(import_from_stdin(&world, "a", &whole).code, Some(0));
     let before = world.cached("a");
-    let inventory = String::from_utf8(before.clone().unwrap()).unwrap();
-    for (text, why) in [
+    let cached_state = String::from_utf8(before.clone().unwrap()).unwrap();
+    for (text, expected_error) in [
         ("", "the file is empty"),
         (
             &whole[..300],
@@ -124,23 +137,30 @@ fn an_invalid_state_is_refused_and_the_cached_one_stays() {
         (r#"{"a": b}"#, "invalid JSON: "),
         ("{}", "not a state"),
         (r#"{"version": 3}"#, "state format 3 is too old"),
-        (&inventory, "not a state"),
+        (&cached_state, "not a state"),
         (
             &bucket(&arn("a"), 2).to_string(),
             "this state (serial 2) is older than the cached state (serial 3): use `--force` to \
              overwrite the cached state",
         ),
     ] {
-        let refused = import_from_a_pipe(&world, "a", text);
+        let refused = import_from_stdin(&world, "a", text);
         assert_eq!(refused.code, Some(2), "{refused:?}");
         assert!(refused.err.starts_with("error: "), "{refused:?}");
-        assert!(refused.err.contains(why), "{why}: {refused:?}");
-        assert!(world.cached("a") == before, "{why}");
+        assert!(
+            refused.err.contains(expected_error),
+            "{expected_error}: {refused:?}"
+        );
+        assert!(world.cached("a") == before, "{expected_error}");
     }
+
+    // Passing the cache file by its path produces a more specific error.
     let file = world.cached_path("a");
     let refused = world.run(&["import-state", "a", file.to_str().unwrap()]);
-    let copy = "this file is already gantrycd-ls cached state: copy it to .gantrycd/state";
-    assert!(refused.err.contains(copy), "{refused:?}");
+    let advice = "this file is already gantrycd-ls cached state: copy it to .gantrycd/state";
+    assert!(refused.err.contains(advice), "{refused:?}");
+
+    // An unknown stack and a missing file are errors too.
     let unknown = world.run(&["import-state", "elsewhere", "nowhere"]);
     assert_eq!(unknown.code, Some(2));
     assert!(unknown.err.contains(
@@ -151,9 +171,11 @@ fn an_invalid_state_is_refused_and_the_cached_one_stays() {
 }
 
 #[test]
-fn a_cached_state_gives_the_same_findings_as_the_original() {
+fn imported_state_produces_the_same_findings_as_the_original_file() {
     let world = World::new(&["a", "b"]);
-    let queue = indoc! {r#"
+    // Both stacks tag their queue with the same identity. They also manage the same VPC, but the
+    // ignore comment suppresses that duplicate.
+    let configuration = indoc! {r#"
         resource "aws_sqs_queue" "q" {
           tags = {
             "gantrycd:resource-identity" = "shared"
@@ -163,8 +185,10 @@ fn a_cached_state_gives_the_same_findings_as_the_original() {
         resource "aws_vpc" "v" {}
     "#};
     let states = ["a", "b"].map(|stack| {
-        world.workspace.write(&format!("{stack}/main.tf"), queue);
-        let attributes = json!({
+        world
+            .workspace
+            .write(&format!("{stack}/main.tf"), configuration);
+        let queue = json!({
             "arn": format!("arn:aws:sqs:eu-west-1:111122223333:{stack}"), "x": null,
             "tags": {}, "tags_all": {},
         });
@@ -179,7 +203,7 @@ fn a_cached_state_gives_the_same_findings_as_the_original() {
         json!({
             "version": 4, "serial": 1, "lineage": stack,
             "resources": [
-                resource("aws_sqs_queue", "q", &attributes),
+                resource("aws_sqs_queue", "q", &queue),
                 resource("aws_vpc", "v", &vpc),
             ],
         })
@@ -191,27 +215,28 @@ fn a_cached_state_gives_the_same_findings_as_the_original() {
             .workspace
             .write(&format!("{stack}/terraform.tfstate"), state);
     }
-    let raw = world.run(&["check"]);
+    let original = world.run(&["check"]);
     assert!(
-        raw.out
+        original
+            .out
             .contains("Another queue in stack `b` has the same identity tag"),
         "{}",
-        raw.out
+        original.out
     );
     for (stack, state) in ["a", "b"].iter().zip(&states) {
         world
             .workspace
             .remove(&format!("{stack}/terraform.tfstate"));
-        assert_eq!(import_from_a_pipe(&world, stack, state).code, Some(0));
+        assert_eq!(import_from_stdin(&world, stack, state).code, Some(0));
     }
-    assert_eq!(world.run(&["check"]).out, raw.out);
+    assert_eq!(world.run(&["check"]).out, original.out);
     // Turning off an ignore comment takes effect, even though it was on when the state was cached.
     for stack in ["a", "b"] {
-        let text = queue.replace("ignore=true", "ignore=false");
+        let text = configuration.replace("ignore=true", "ignore=false");
         world.workspace.write(&format!("{stack}/main.tf"), text);
     }
-    let without = world.run(&["check"]);
-    assert!(without.out.contains("vpc/1"), "{}", without.out);
+    let checked = world.run(&["check"]);
+    assert!(checked.out.contains("vpc/1"), "{}", checked.out);
 }
 
 #[test]
@@ -225,13 +250,15 @@ fn renamed_stack_is_not_reported_as_a_duplicate_of_its_old_name() {
     "#};
     world.workspace.write("old/main.tf", main);
     let state = bucket("arn:aws:s3:::shop", 1).to_string();
-    assert_eq!(import_from_a_pipe(&world, "old", &state).code, Some(0));
+    assert_eq!(import_from_stdin(&world, "old", &state).code, Some(0));
+    // The cached state of `old` stays behind. It must cause no finding, either before or after the
+    // same state is imported for `new`.
     std::fs::rename(world.workspace.path("old"), world.workspace.path("new")).unwrap();
     assert_eq!(
         world.run(&["check", "--quiet", "--exclude=data-loss"]).out,
         ""
     );
-    assert_eq!(import_from_a_pipe(&world, "new", &state).code, Some(0));
+    assert_eq!(import_from_stdin(&world, "new", &state).code, Some(0));
     assert_eq!(
         world.run(&["check", "--quiet", "--exclude=data-loss"]).out,
         ""
@@ -239,28 +266,26 @@ fn renamed_stack_is_not_reported_as_a_duplicate_of_its_old_name() {
 }
 
 #[test]
-fn leftover_state_of_a_renamed_stack_is_mentioned_only_if_its_lineage_differs() {
-    for (lineage, is_mentioned) in [("first", false), ("second", true)] {
+fn refresh_suggests_deleting_leftover_state_unless_another_stack_took_it_over() {
+    for (new_lineage, new_bucket, suggests_deletion) in [
+        // `new` has the state that `old` had, so the stack was only renamed.
+        ("first", "arn:aws:s3:::shop", false),
+        // `new` has unrelated state, so no stack accounts for the cached state of `old`.
+        ("second", "arn:aws:s3:::blog", true),
+    ] {
         let world = World::new(&["old"]);
         let mut state = bucket("arn:aws:s3:::shop", 1);
         state["lineage"] = "first".into();
         world.state("old", &state);
         assert_eq!(world.run(&["refresh", "--all"]).code, Some(0));
         std::fs::rename(world.workspace.path("old"), world.workspace.path("new")).unwrap();
-        let mut state = bucket(
-            if is_mentioned {
-                "arn:aws:s3:::blog"
-            } else {
-                "arn:aws:s3:::shop"
-            },
-            1,
-        );
-        state["lineage"] = lineage.into();
+        let mut state = bucket(new_bucket, 1);
+        state["lineage"] = new_lineage.into();
         world.state("new", &state);
         let notes = world.run(&["refresh", "--all"]).err;
         assert_eq!(
             notes.contains("refresh --force old"),
-            is_mentioned,
+            suggests_deletion,
             "{notes}"
         );
     }

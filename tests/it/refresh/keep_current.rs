@@ -1,5 +1,8 @@
-//! Tests for the editor's prompt for permission to fetch state, and for the background fetches that
-//! then keep the state current.
+//! Tests for the language server's prompt for permission to fetch state, and for the background
+//! polling that then keeps the state current.
+//!
+//! State comes from a mock S3 bucket that logs each request. The language server's clock only moves
+//! in `editor.advance`.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,20 +19,21 @@ use super::editor_steps::{
     refresh, take_message,
 };
 
-/// After this long without an edit or a request, the server considers the user to be away.
+/// After this long without an edit or a request, the language server considers the user to be away.
 const AWAY_AFTER: Duration = Duration::from_secs(10 * 60);
 
-// The request paths for listing workspaces and for downloading the state of each stack.
-const LIST: &str = "/states";
-const A: &str = "/states/a";
-const B: &str = "/states/b";
+/// The path of the S3 request that lists the bucket to find Terraform workspaces.
+const LIST_BUCKET: &str = "/states";
+/// The paths of the S3 requests that download the state of stacks `a` and `b`.
+const GET_A: &str = "/states/a";
+const GET_B: &str = "/states/b";
 
 /// The stacks `a` and `b` with state in one mock S3 bucket, and a home directory in which the
 /// user's answer survives server restarts.
 struct Fixture {
     world: World,
     bucket: StateBucket,
-    /// The path of each request.
+    /// The path of each request that the bucket has received.
     requests: Arc<Mutex<Vec<String>>>,
     /// The serial of every state in the bucket.
     serial: Arc<Mutex<u64>>,
@@ -87,17 +91,18 @@ impl Fixture {
         self.start_with(json!(null))
     }
 
-    /// Starts a first session, and clicks the button `title` on its prompt.
-    fn answer(&self, title: &str) {
+    /// Starts a first session, and clicks the button `title` on its prompt. For a "Fetch" button,
+    /// also asserts that both stacks were fetched.
+    fn answer_prompt(&self, title: &str) {
         let mut editor = self.start();
-        let question = choose(&mut editor, title);
-        assert!(question.starts_with("gantrycd: 2 stacks have no cached state."));
+        let prompt = choose(&mut editor, title);
+        assert!(prompt.starts_with("gantrycd: 2 stacks have no cached state."));
         if title.starts_with("Fetch") {
             assert_eq!(
                 take_message(&mut editor),
                 "gantrycd: 2 of 2 stacks refreshed"
             );
-            assert_eq!(self.take_requests(), [LIST, A, B]);
+            assert_eq!(self.take_requests(), [LIST_BUCKET, GET_A, GET_B]);
         }
     }
 
@@ -109,7 +114,7 @@ impl Fixture {
     }
 
     #[track_caller]
-    fn assert_serial(&self, stack: &str, serial: u64) {
+    fn assert_cached_serial(&self, stack: &str, serial: u64) {
         let stored = std::fs::read_to_string(self.world.cached_path(stack)).unwrap();
         assert!(
             stored.contains(&format!("\"serial\":{serial}}}")),
@@ -128,15 +133,17 @@ impl Fixture {
 }
 
 #[test]
-fn nothing_is_fetched_without_the_users_consent() {
+fn no_state_is_fetched_without_consent() {
     let fixture = Fixture::new();
+    // In a project that the editor doesn't trust, there isn't even a prompt.
     fixture.assert_no_request(fixture.start_with(json!({ "trusted": false })));
     // A dismissed prompt is shown again in the next session.
     let mut editor = fixture.start();
     take_message(&mut editor);
     editor.answer_question(QUESTION, Value::Null);
     fixture.assert_no_request(editor);
-    fixture.answer("Not for this repository");
+    // A refusal is remembered, so the session after it shows no prompt.
+    fixture.answer_prompt("Not for this repository");
     assert_eq!(fixture.take_requests(), [""; 0]);
     fixture.assert_no_request(fixture.start());
 }
@@ -144,47 +151,52 @@ fn nothing_is_fetched_without_the_users_consent() {
 #[test]
 fn fetch_once_does_not_enable_background_polling() {
     let fixture = Fixture::new();
-    fixture.answer("Fetch once");
-    fixture.assert_serial("b", 1);
+    fixture.answer_prompt("Fetch once");
+    fixture.assert_cached_serial("b", 1);
     fixture.assert_no_request(fixture.start());
 }
 
 #[test]
 fn all_state_is_fetched_at_startup_and_open_stacks_are_polled_more_often() {
     let fixture = Fixture::new();
-    fixture.answer("Fetch and keep current");
+    fixture.answer_prompt("Fetch and keep current");
     *fixture.serial.lock() = 2;
     let mut editor = fixture.start();
-    fixture.assert_serial("a", 2);
-    fixture.assert_serial("b", 2);
-    assert_eq!(fixture.take_requests(), [LIST, A, B]);
+    fixture.assert_cached_serial("a", 2);
+    fixture.assert_cached_serial("b", 2);
+    assert_eq!(fixture.take_requests(), [LIST_BUCKET, GET_A, GET_B]);
+
+    // Only `a` is open, so only `a` is polled at the short interval.
     editor.open("a/main.tf");
     for serial in [3, 4] {
         *fixture.serial.lock() = serial;
         editor.advance(POLL_INTERVAL);
-        assert_eq!(fixture.take_requests(), [LIST, A]);
-        fixture.assert_serial("a", serial);
+        assert_eq!(fixture.take_requests(), [LIST_BUCKET, GET_A]);
+        fixture.assert_cached_serial("a", serial);
     }
-    // Two intervals have passed, so this stops one interval before `b` is due.
+    // `b` is due after `SLOW_POLL_INTERVAL`. Two short intervals have passed already, so this stops
+    // one short interval before that.
     editor.advance(SLOW_POLL_INTERVAL - 3 * POLL_INTERVAL);
-    fixture.assert_serial("b", 2);
+    fixture.assert_cached_serial("b", 2);
     editor.advance(POLL_INTERVAL);
-    fixture.assert_serial("b", 4);
+    fixture.assert_cached_serial("b", 4);
 
-    // Polling stops while the user is away, and resumes after any request.
+    // Polling stops while the user is away, and resumes after an LSP request such as a hover.
     editor.advance(AWAY_AFTER - SLOW_POLL_INTERVAL);
     fixture.take_requests();
     editor.advance(10 * POLL_INTERVAL);
     assert_eq!(fixture.take_requests(), [""; 0]);
     editor.hover("a/main.tf", 0, 0);
     editor.advance(POLL_INTERVAL);
-    assert_eq!(fixture.take_requests(), [LIST, A, B]);
+    assert_eq!(fixture.take_requests(), [LIST_BUCKET, GET_A, GET_B]);
 }
 
 #[test]
 fn polling_skips_new_buckets_new_credentials_and_backends_that_need_tofu() {
     let fixture = Fixture::new();
-    fixture.answer("Fetch and keep current");
+    fixture.answer_prompt("Fetch and keep current");
+    // The consent only covers the backends as they were. Now `b` uses other credentials, `c` uses
+    // another bucket, and `d` can only be read by running `tofu`, so only `a` is polled.
     let (workspace, backend) = (&fixture.world.workspace, fixture.bucket.backend("b"));
     workspace.write(
         "b/main.tf",
@@ -205,15 +217,17 @@ fn polling_skips_new_buckets_new_credentials_and_backends_that_need_tofu() {
     for stack in ["a", "b", "c", "d"] {
         editor.open(&format!("{stack}/main.tf"));
     }
-    assert_eq!(fixture.take_requests(), [LIST, A]);
+    assert_eq!(fixture.take_requests(), [LIST_BUCKET, GET_A]);
     for serial in [2, 3] {
         *fixture.serial.lock() = serial;
         editor.advance(POLL_INTERVAL);
-        assert_eq!(fixture.take_requests(), [LIST, A]);
-        fixture.assert_serial("a", serial);
+        assert_eq!(fixture.take_requests(), [LIST_BUCKET, GET_A]);
+        fixture.assert_cached_serial("a", serial);
     }
-    assert!(fixture.world.take_calls().is_empty());
+    assert!(fixture.world.take_calls().is_empty(), "`tofu` ran");
 
+    // The status counts the skipped stacks, and provides the command argument with which the user
+    // can fetch them explicitly.
     let status = editor.status();
     assert_eq!(status["notKeptCurrent"]["stacks"], 3);
     refresh(&mut editor, status["refresh"].clone());

@@ -1,4 +1,5 @@
-//! Tests the concurrency limit and interruption when refreshing two hundred stacks.
+//! Tests that `refresh` limits how many downloads run at once, and stops cleanly on Ctrl+C. Both
+//! tests refresh 200 stacks through a fake `tofu`.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _};
@@ -11,7 +12,7 @@ use crate::refresh::World;
 
 /// Creates 200 stacks whose fake `tofu` logs `begin` and `end` to the file `work`. The first
 /// downloads wait for each other, so that even a busy machine reaches the `parallelism` limit.
-fn world(parallelism: usize) -> World {
+fn world_with_parallelism(parallelism: usize) -> World {
     let names: Vec<_> = (0..200).map(|it| format!("s/{it:03}")).collect();
     let names: Vec<_> = names.iter().map(|it| &**it).collect();
     let world = World::new(&names);
@@ -31,12 +32,13 @@ fn world(parallelism: usize) -> World {
 
 #[test]
 fn the_number_of_parallel_downloads_is_limited() {
-    let world = world(6);
+    let world = world_with_parallelism(6);
     let run = world.run(&["refresh", "--all"]);
     assert_eq!(
         (run.code, &*run.out),
         (Some(0), "200 of 200 stacks refreshed\n")
     );
+    // The progress lines count from `[1/200]` to `[200/200]`, in order.
     let counts: Vec<_> = run
         .err
         .lines()
@@ -45,6 +47,7 @@ fn the_number_of_parallel_downloads_is_limited() {
     let counts: Vec<_> = counts.iter().map(|it| it.0.to_owned()).collect();
     let expected: Vec<_> = (1..=200).map(|it| format!("[{it}/200")).collect();
     assert_eq!(counts, expected);
+    // Replay the log to find the largest number of `tofu` processes that ran at once.
     let work = fs::read_to_string(world.outside.path("work")).unwrap();
     let (mut running, mut peak) = (0, 0);
     for line in work.lines() {
@@ -60,7 +63,8 @@ fn the_number_of_parallel_downloads_is_limited() {
 
 #[test]
 fn interrupted_refresh_stops_tofu_and_keeps_finished_downloads() {
-    let world = world(4);
+    let world = world_with_parallelism(4);
+    // One download never ends, so `refresh` is still running when it is interrupted.
     world.set_behavior("s/100", "hang");
     let mut refresh = world.command(&["refresh", "--all"]);
     let mut refresh = refresh
@@ -70,7 +74,7 @@ fn interrupted_refresh_stops_tofu_and_keeps_finished_downloads() {
         .unwrap();
     let mut lines = BufReader::new(refresh.stderr.take().unwrap()).lines();
     let half = lines.find(|it| it.as_ref().is_ok_and(|it| it.starts_with("[100/200]")));
-    assert!(half.is_some());
+    assert!(half.is_some(), "`refresh` ended before it was halfway");
     // Every shell has a `kill` builtin, but not every system has the program.
     let interrupt = format!("kill -INT {}", refresh.id());
     assert!(
@@ -84,13 +88,14 @@ fn interrupted_refresh_stops_tofu_and_keeps_finished_downloads() {
         refresh.try_wait().unwrap().is_some()
     });
     let code = refresh.wait().unwrap().code();
-    assert_eq!(code, Some(130));
+    assert_eq!(code, Some(130), "the conventional exit code for SIGINT");
     let mut out = String::new();
     refresh.stdout.unwrap().read_to_string(&mut out).unwrap();
     assert!(
         out.contains("of 200 stacks refreshed") && out.contains("canceled"),
         "{out}"
     );
+    // The interrupted downloads are reported as canceled, not as failed.
     assert!(!out.contains("failed"), "{out}");
     world.expect_no_processes();
     // Finished downloads are kept.

@@ -1,6 +1,9 @@
-//! Tests for `refresh --modules`, which uses real Terraform or OpenTofu to download remote modules
-//! into the *store*, `.gantrycd/modules`. A *package* is the contents of one download. All packages
-//! come from `file://` URLs or from servers on loopback.
+//! The fixture for the tests of `refresh --modules`, which uses real Terraform or OpenTofu to
+//! download remote modules into the *store*, `.gantrycd/modules`. A *package* is the contents of
+//! one download.
+//!
+//! Nothing comes from the internet: Git is configured to read `github.com/acme/…` from a local
+//! directory, and archives and the module registry are served on loopback.
 
 mod copies;
 mod editor;
@@ -36,18 +39,20 @@ const BUCKET: &str = indoc! {r#"
 struct Fixture {
     tool: Tool,
     workspace: Example,
+    /// The home directory, with the Git repositories in `git` and the archives in `served`.
     outside: Example,
-    server: PackageHost,
+    package_host: PackageHost,
 }
 
 impl Fixture {
     fn new(tool: Tool) -> Self {
         let (workspace, outside) = (Example::empty(), Example::empty());
-        let server = PackageHost::start(outside.path("served"));
+        let package_host = PackageHost::start(outside.path("served"));
         workspace.write("gantrycd.hcl", "");
-        outside.write("tool.tfrc", server.tool_settings());
+        outside.write("tool.tfrc", package_host.cli_config());
         let repositories = outside.path("git").display().to_string();
-        let git = formatdoc! {r#"
+        // The second `insteadOf` is for the test that puts credentials in a module source.
+        let git_config = formatdoc! {r#"
             [user]
             name = test
             email = test@example.test
@@ -55,7 +60,7 @@ impl Fixture {
             insteadOf = https://github.com/acme/
             insteadOf = https://me:{SECRET}@github.com/acme/
         "#};
-        outside.write(".gitconfig", git);
+        outside.write(".gitconfig", git_config);
         for directory in ["served", "tmp"] {
             fs::create_dir(outside.path(directory)).unwrap();
         }
@@ -63,7 +68,7 @@ impl Fixture {
             tool,
             workspace,
             outside,
-            server,
+            package_host,
         }
     }
 
@@ -97,6 +102,7 @@ impl Fixture {
         self.command(env!("CARGO_BIN_EXE_gantrycd-ls"), self.workspace.root())
     }
 
+    /// Runs `gantrycd-ls` with space-separated arguments.
     fn run(&self, arguments: &str) -> Run {
         run_binary(self.gantrycd_ls().args(arguments.split(' ')))
     }
@@ -129,12 +135,13 @@ impl Fixture {
         }
         let script = format!("tar czf served/{name}.tgz -C {name} top");
         self.shell(self.outside.root(), &script);
-        format!("http://{}/{name}.tgz", self.server.host)
+        format!("http://{}/{name}.tgz", self.package_host.host)
     }
 
-    /// Writes a stack that calls `source` as `module "m"`. Its backend has no state.
+    /// Writes a stack that calls `source` as `module "m"`, with `arguments` as further lines of
+    /// that block. Its backend has no state.
     fn stack(&self, name: &str, source: &str, arguments: &str) {
-        let (host, call) = (&self.server.host, call(source, arguments));
+        let (host, call) = (&self.package_host.host, call(source, arguments));
         let text = formatdoc! {r#"
             {call}terraform {{
               backend "http" {{ address = "http://{host}/{name}" }}
@@ -144,21 +151,25 @@ impl Fixture {
         self.workspace.write(&format!("{name}/main.tf"), text);
     }
 
-    /// Writes an applied stack with a data source that reads the bucket `extra`.
+    /// Writes the applied stack `reader`, whose data source reads the bucket `extra`. Destroying
+    /// that bucket in another stack therefore causes a `breaks-reader` finding.
     fn reader(&self) {
         let text = "data \"aws_s3_bucket\" \"b\" { bucket = \"extra\" }\n";
         self.workspace.write("reader/main.tf", text);
+        // Turn the bucket into a data source, and give this state a lineage of its own.
         let state = state(&[("", "extra")]).replace("managed", "data");
         (self.workspace).write("reader/terraform.tfstate", state.replace("owner", "reader"));
     }
 
-    /// Runs `check`, and returns its JSON report.
+    /// Runs `check`, and returns its JSON report. `data-loss` is excluded, because it would report
+    /// every bucket that these tests destroy.
     fn check(&self) -> Value {
         let run = self.run("check --format=json --exclude=data-loss");
         serde_json::from_str(&run.out).expect(&run.err)
     }
 
-    /// Returns the stacks that `check` couldn't fully check for the given `reason`.
+    /// Returns the stacks that `check` couldn't fully check for the given `reason`. The report
+    /// calls these entries `gaps`.
     fn unchecked_stacks(&self, reason: &str) -> Vec<String> {
         let report = self.check();
         let gaps = report["summary"]["coverage"]["gaps"].as_array().unwrap();
@@ -186,7 +197,7 @@ impl Fixture {
     }
 }
 
-/// Returns a `module "m"` block.
+/// Returns a `module "m"` block with this source, followed by the lines in `arguments`.
 fn call(source: &str, arguments: &str) -> String {
     formatdoc! {r#"
         module "m" {{
@@ -196,7 +207,8 @@ fn call(source: &str, arguments: &str) -> String {
     "#}
 }
 
-/// Builds a state from pairs of a module address and the name of the bucket in that module.
+/// Builds a state from pairs of a module address (empty for the root module) and the name of the
+/// bucket in that module.
 fn state(buckets: &[(&str, &str)]) -> String {
     let resources = buckets.iter().map(|(module, name)| {
         let attributes =

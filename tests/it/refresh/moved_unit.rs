@@ -1,6 +1,9 @@
 //! Moving a Terragrunt unit changes where its state is stored, which `abandoned-state` reports.
 //! This tests that following the finding's help text resolves it, using real Terragrunt and
 //! OpenTofu.
+//!
+//! `AppliedUnits` provides the applied unit `live/app`. Its `root.hcl` derives the state's address
+//! from the name of the unit's directory.
 
 use gantrycd_support::organization::Outcome;
 use gantrycd_support::terragrunt::AppliedUnits;
@@ -8,11 +11,11 @@ use gantrycd_support::{git, tools};
 
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn a_moved_unit_is_reported_until_its_state_is_pushed() {
+fn moved_unit_is_reported_until_its_state_is_pushed_to_the_new_address() {
     let units = AppliedUnits::create();
     let terragrunt =
         |unit: &str, arguments: &[&str]| tools::run(units.terragrunt(unit).args(arguments));
-    let check = || {
+    let refresh_and_check = || {
         tools::run(units.gantrycd_ls("").args(["refresh", "--all"]));
         Outcome::new(
             units
@@ -20,11 +23,13 @@ fn a_moved_unit_is_reported_until_its_state_is_pushed() {
                 .args(["check", "--since=HEAD", "live/web"]),
         )
     };
-    // Keep only `remote_state`, because the hook and `run_cmd` would print into the pulled state.
+    // Keep only the `remote_state` block of `root.hcl`. The blocks above it print extra text, which
+    // would end up in the output of `state pull`.
     let root = units.workspace.read("root.hcl");
     units
         .workspace
         .write("root.hcl", &root[root.find("remote_state").unwrap()..]);
+    // Commit the units, and then move one.
     for arguments in [
         "init",
         "add --all",
@@ -33,7 +38,7 @@ fn a_moved_unit_is_reported_until_its_state_is_pushed() {
     ] {
         git::run(units.workspace.root(), arguments);
     }
-    let checked = check();
+    let checked = refresh_and_check();
     let title = "The next apply of stack `live/web` creates its resources again";
     assert!(
         checked.code == 1 && checked.stdout.contains(title),
@@ -51,7 +56,8 @@ fn a_moved_unit_is_reported_until_its_state_is_pushed() {
     let pulled = units.workspace.path(".git/pulled");
     terragrunt("live/web", &["state", "push", pulled.to_str().unwrap()]);
 
+    // With this flag, `plan` only succeeds if there is nothing to create or change.
     terragrunt("live/web", &["plan", "-detailed-exitcode"]);
-    let checked = check();
+    let checked = refresh_and_check();
     assert_eq!(checked.code, 0, "{checked:?}");
 }

@@ -1,4 +1,7 @@
-//! Tests the `pg` backend against a real PostgreSQL server that the test starts.
+//! Tests `refresh` on the `pg` backend, against a real PostgreSQL server that the test starts.
+//!
+//! The stacks `a` and `b` manage the same bucket, and `a` also has the Terraform workspace `dev`.
+//! The database password is `SECRET`, and `run_binary` panics if it is printed.
 
 use std::path::Path;
 use std::process::Command;
@@ -32,9 +35,10 @@ fn refresh_pg_backend(tool: Tool) {
         "postgres",
         &format!("create role tester login superuser password '{SECRET}'"),
     );
-    let login = |password| postgres.url(&format!("tester:{password}"), "postgres?sslmode=disable");
-    let world = Example::empty();
-    world.write("gantrycd.hcl", "");
+    let connection_string =
+        |password| postgres.url(&format!("tester:{password}"), "postgres?sslmode=disable");
+    let project = Example::empty();
+    project.write("gantrycd.hcl", "");
     let backend = |stack: &str| {
         formatdoc! {r#"
             terraform {{
@@ -44,42 +48,47 @@ fn refresh_pg_backend(tool: Tool) {
             }}
         "#}
     };
-    let address = login(SECRET);
-    let environment = [("PG_CONN_STR", &*address)];
+    let connection = connection_string(SECRET);
+    let environment = [("PG_CONN_STR", &*connection)];
     for stack in ["a", "b"] {
         let main = format!("{stack}/main.tf");
-        world.write(&main, backend(stack));
+        project.write(&main, backend(stack));
         let init = ["init", "-input=false"];
-        tool.run(&world.path(stack), &init, &environment);
+        tool.run(&project.path(stack), &init, &environment);
         push(
             tool,
-            &world.path(stack),
+            &project.path(stack),
             &environment,
             &bucket("arn:aws:s3:::shared", 3),
         );
-        // Add the resource after `init`, which would download its provider. `state pull` doesn't
-        // need it.
-        let own = "resource \"aws_s3_bucket\" \"b\" {}\n";
-        world.write(&main, backend(stack) + own);
+        // Add the resource only now, so that `terraform init` doesn't download its provider. `state
+        // pull` doesn't need the provider.
+        let resource = "resource \"aws_s3_bucket\" \"b\" {}\n";
+        project.write(&main, backend(stack) + resource);
     }
-    tool.run(&world.path("a"), &["workspace", "new", "dev"], &environment);
+    tool.run(
+        &project.path("a"),
+        &["workspace", "new", "dev"],
+        &environment,
+    );
     push(
         tool,
-        &world.path("a"),
+        &project.path("a"),
         &environment,
         &bucket("arn:aws:s3:::dev", 9),
     );
 
-    let run = |arguments: &[&str], address: &str| {
+    let run = |arguments: &[&str], connection: &str| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
-        command.current_dir(world.root()).args(arguments);
+        command.current_dir(project.root()).args(arguments);
         command
-            .env("PG_CONN_STR", address)
+            .env("PG_CONN_STR", connection)
             .env("PATH", tool.search_path())
             .env("GANTRYCD_LS_NO_CACHE", "1");
         run_binary(&mut command)
     };
-    let refreshed = run(&["refresh", "--all", "--all-workspaces"], &address);
+    // The serials aren't the ones passed to `bucket`, because `state push` assigns new ones.
+    let refreshed = run(&["refresh", "--all", "--all-workspaces"], &connection);
     assert_eq!(
         refreshed.stack_messages(),
         [
@@ -88,19 +97,24 @@ fn refresh_pg_backend(tool: Tool) {
             "b: 2 resources, serial 1"
         ]
     );
-    let missing = run(&["refresh", "a@nope"], &address);
+    // Asking for an unknown workspace lists the ones that exist.
+    let missing = run(&["refresh", "a@nope"], &connection);
     assert_eq!(
         missing.stack_messages(),
         ["a@nope: there is no workspace `nope` in a: the backend has `default` and `dev`"]
     );
-    let checked = run(&["check"], &address);
+    // The fetched state is used, so the shared bucket is reported.
+    let checked = run(&["check"], &connection);
     let duplicate = "This bucket is also managed by stack `b`";
     assert!(checked.out.contains(duplicate), "{}", checked.out);
-    let refused = run(&["refresh", "b"], &login("wrong-password"));
+    // A wrong password is reported as missing credentials, and isn't printed either.
+    let refused = run(&["refresh", "b"], &connection_string("wrong-password"));
     assert!(
         refused.stack_messages()[0].starts_with("b: no credentials: "),
         "{refused:?}"
     );
     assert!(!refused.err.contains("wrong-password"), "{}", refused.err);
-    assert!(scan_for_secrets(world.root()) > 5);
+    // This panics if any file contains the password.
+    let scanned_files = scan_for_secrets(project.root());
+    assert!(scanned_files > 5);
 }

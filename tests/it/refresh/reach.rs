@@ -17,6 +17,7 @@ use crate::refresh::{World, run_binary};
 fn only_refresh_lets_tofu_run_an_external_key_provider() {
     Tool::OpenTofu.require();
     let (world, server) = (Example::empty(), ReadOnlyServer::start(|_, _, _| None));
+    // The key provider creates the file `a/ran`, which shows whether it was run.
     let configuration = indoc! {r#"
         terraform {
           backend "http" { address = "http://HOST/a" }
@@ -28,6 +29,7 @@ fn only_refresh_lets_tofu_run_an_external_key_provider() {
         }
     "#};
     world.write("a/main.tf", configuration.replace("HOST", &server.host));
+    // `isolated_command` uses this file as the CLI configuration of `tofu`.
     world.write("tool.tfrc", "");
     for (arguments, runs_program) in [("check", false), ("status", false), ("refresh a", true)] {
         let run = run_binary(&mut isolated_command(Tool::OpenTofu, &world, arguments));
@@ -39,18 +41,21 @@ fn only_refresh_lets_tofu_run_an_external_key_provider() {
 /// repository names. It then falls back to `tofu`, which has no such safeguard.
 #[test]
 #[ignore = "needs OpenTofu"]
-fn fallback_note_warns_that_tofu_uses_the_repositorys_endpoint_and_profile() {
+fn falling_back_to_tofu_warns_about_endpoints_and_profiles_from_the_repository() {
     Tool::OpenTofu.require();
     let (world, bucket) = (
         Example::empty(),
         StateBucket::start(vec![("a", state("a", 1))]),
     );
     world.write("tool.tfrc", "");
+    // The repository has an AWS config file whose profile `p` runs the script `login`. The script
+    // creates the file `ran`, and prints dummy keys.
     let keys = r#"{"Version": 1, "AccessKeyId": "dummy", "SecretAccessKey": "dummy"}"#;
     let (ran, login, config) = (world.path("ran"), world.path("login"), world.path("config"));
     fs::write(&login, format!(": > '{}'\necho '{keys}'\n", ran.display())).unwrap();
     let process = format!("credential_process = /bin/sh '{}'", login.display());
     fs::write(&config, format!("[profile p]\n{process}\n")).unwrap();
+    // Runs `refresh` with `arguments` replacing the backend's access keys, and returns its stderr.
     let refresh = |arguments: &str, variables: &[(&str, &str)]| {
         let backend = bucket.backend("a").replace(r#"access_key = "dummy""#, "");
         world.write(
@@ -63,12 +68,14 @@ fn fallback_note_warns_that_tofu_uses_the_repositorys_endpoint_and_profile() {
         run.err
     };
 
+    // The user's own keys would be sent to the endpoint that the backend block names.
     let own_keys = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"].map(|name| (name, "dummy"));
     let note = refresh("", &own_keys);
     let warning = "the host 127.0.0.1 comes from the repository, not from your environment. If \
                    Terraform or OpenTofu runs instead, it uses your credentials with that host";
     assert!(note.contains(warning), "{note}");
 
+    // The backend block selects the repository's profile, whose script `tofu` really runs.
     let profile = format!("profile = \"p\"\nshared_config_files = [{config:?}]");
     // OpenTofu needs `sh` to start the process.
     let path = format!("{}:/bin", Tool::OpenTofu.search_path().display());
@@ -78,8 +85,9 @@ fn fallback_note_warns_that_tofu_uses_the_repositorys_endpoint_and_profile() {
 }
 
 #[test]
-fn tf_cli_args_tf_log_and_tf_workspace_are_not_passed_on_to_tofu() {
+fn environment_variables_that_alter_or_log_the_command_are_not_passed_to_tofu() {
     let world = World::new(&["a"]);
+    // Replace `tofu` with a script that writes its `TF_` variables to the file `seen`.
     let script = "#!/bin/sh\nenv | grep ^TF_ | sort > ../seen\n";
     fs::write(world.outside.path("bin/tofu"), script).unwrap();
     let mut command = world.command(&["refresh", "a"]);
@@ -97,6 +105,7 @@ fn tf_cli_args_tf_log_and_tf_workspace_are_not_passed_on_to_tofu() {
     let seen = world.workspace.read("seen");
     let mut seen = Vec::from_iter(seen.lines());
     seen.sort_unstable();
+    // Only the backend credential is passed on. `refresh` sets the other three itself.
     assert_eq!(
         seen,
         [
@@ -111,6 +120,8 @@ fn tf_cli_args_tf_log_and_tf_workspace_are_not_passed_on_to_tofu() {
 #[test]
 fn workspace_name_cannot_escape_the_cache_directory() {
     let world = World::new(&["a"]);
+    // The fake `tofu` prints this for `workspace list`. Names with a slash or a terminal escape are
+    // invalid and skipped. `..` is valid, so it is escaped in the name of the cache file.
     let list = "  ..\n  ../../../x\n  /x\n  a\u{1b}[2J\n";
     world.outside.write("workspaces", list);
     let run = world.run(&["refresh", "a", "--all-workspaces"]);

@@ -1,4 +1,7 @@
 //! Tests `refresh` on the `local` and `http` backends with the real `terraform` and `tofu`.
+//!
+//! `stack_messages` returns the line that `refresh` prints for each stack, sorted by name.
+//! `spaces@dev` is the Terraform workspace `dev` of the stack `spaces`.
 
 use std::fs;
 use std::path::Path;
@@ -10,7 +13,8 @@ use indoc::{formatdoc, indoc};
 
 use crate::refresh::{Run, run_binary, scan_for_secrets};
 
-const DATA: &str = indoc! {r#"
+/// A resource that can be applied without downloading a provider.
+const BUILT_IN_RESOURCE: &str = indoc! {r#"
     resource "terraform_data" "d" {
       input = 1
     }
@@ -31,6 +35,7 @@ pub(crate) fn run(tool: Tool, world: &Example, arguments: &[&str]) -> Run {
     run_binary(&mut command)
 }
 
+/// Runs Terraform or OpenTofu itself, with credentials for the `http` backend.
 fn run_tool(tool: Tool, directory: &Path, arguments: &[&str]) {
     tool.run(directory, arguments, &StateServer::credentials());
 }
@@ -53,6 +58,8 @@ fn local_backend_is_fetched_from_a_custom_path_and_from_all_workspaces() {
     with_each_tool(refresh_local_backend);
 }
 
+/// Uses three stacks: `named` sets a custom state path, `spaces` has several Terraform workspaces,
+/// and `new` has never been initialized.
 fn refresh_local_backend(tool: Tool) {
     let world = Example::empty();
     world.write("gantrycd.hcl", "");
@@ -63,14 +70,14 @@ fn refresh_local_backend(tool: Tool) {
           }
         }
     "#};
-    world.write("named/main.tf", format!("{backend}{DATA}"));
+    world.write("named/main.tf", format!("{backend}{BUILT_IN_RESOURCE}"));
     world.write(
         "spaces/main.tf",
         formatdoc! {r#"
             terraform {{
               backend "local" {{}}
             }}
-            {DATA}"#},
+            {BUILT_IN_RESOURCE}"#},
     );
     for stack in ["named", "spaces"] {
         let apply = ["apply", "-auto-approve", "-input=false"];
@@ -95,7 +102,7 @@ fn refresh_local_backend(tool: Tool) {
 
     // `prod` is the selected workspace, but `refresh` still reads `default`.
     let refreshed = run(tool, &world, &["refresh", "named", "spaces", "new"]);
-    assert_eq!(refreshed.code, Some(1));
+    assert_eq!(refreshed.code, Some(1), "`new` should fail");
     let messages = refreshed.stack_messages();
     assert_eq!(messages[0], "named: 1 resource, serial 1");
     assert_eq!(messages[2], "spaces: 1 resource, serial 1");
@@ -117,15 +124,17 @@ fn refresh_local_backend(tool: Tool) {
             fetched("spaces@prod")
         ]
     );
+    // The lineages differ, which shows that each workspace's own state was cached.
     let lineage = |name: &str| {
-        let inventory = fs::read(world.path(&format!(".gantrycd/state/{name}.json"))).unwrap();
-        let inventory: serde_json::Value = serde_json::from_slice(&inventory).unwrap();
-        assert_eq!(inventory["name"], *name);
-        assert_eq!(inventory["resources"][0]["address"], "terraform_data.d");
-        inventory["state"]["lineage"].as_str().unwrap().to_owned()
+        let cached = fs::read(world.path(&format!(".gantrycd/state/{name}.json"))).unwrap();
+        let cached: serde_json::Value = serde_json::from_slice(&cached).unwrap();
+        assert_eq!(cached["name"], *name);
+        assert_eq!(cached["resources"][0]["address"], "terraform_data.d");
+        cached["state"]["lineage"].as_str().unwrap().to_owned()
     };
     let lineages = ["spaces", "spaces@dev", "spaces@prod"].map(lineage);
     assert!(lineages[0] != lineages[1] && lineages[1] != lineages[2]);
+    // Asking for an unknown workspace fails, and doesn't create it.
     let gone = run(tool, &world, &["refresh", "spaces@nope"]);
     assert_eq!(
         gone.stack_messages(),
@@ -143,17 +152,26 @@ fn http_backend_is_fetched_while_locked_but_not_with_a_wrong_password() {
     with_each_tool(refresh_http_backend);
 }
 
+/// Uses four stacks: `a` and `b` manage the same bucket, `applied` is really applied, and `empty`
+/// has no state.
 fn refresh_http_backend(tool: Tool) {
     let (world, server) = (Example::empty(), StateServer::start());
     world.write("gantrycd.hcl", "");
     for stack in ["a", "b", "applied", "empty"] {
-        let own = if stack == "applied" { DATA } else { "" };
-        world.write(&format!("{stack}/main.tf"), server.backend(stack) + own);
+        let resources = if stack == "applied" {
+            BUILT_IN_RESOURCE
+        } else {
+            ""
+        };
+        world.write(
+            &format!("{stack}/main.tf"),
+            server.backend(stack) + resources,
+        );
     }
     for stack in ["a", "b"] {
         push(tool, &world, stack, &bucket("arn:aws:s3:::shared", 4));
-        // Add the resource after `init`, which would download its provider. `state pull` doesn't
-        // need it.
+        // Add the resource only now, so that `terraform init` doesn't download its provider. `state
+        // pull` doesn't need the provider.
         world.write(&format!("{stack}/main.tf"), server.backend(stack) + BUCKET);
     }
     for stack in ["applied", "empty"] {
@@ -180,9 +198,13 @@ fn refresh_http_backend(tool: Tool) {
         refreshed.out,
         "3 of 4 stacks refreshed, 1 without state yet\n"
     );
-    let asked = server.requests();
-    assert!(asked.len() >= 4);
-    assert!(asked.iter().all(|it| it.starts_with("GET ")), "{asked:?}");
+    // All four stacks were read, and nothing was written or locked.
+    let requests = server.requests();
+    assert!(requests.len() >= 4);
+    assert!(
+        requests.iter().all(|it| it.starts_with("GET ")),
+        "{requests:?}"
+    );
 
     let checked = run(tool, &world, &["check"]);
     let duplicate = "This bucket is also managed by stack `b`";
@@ -190,16 +212,20 @@ fn refresh_http_backend(tool: Tool) {
     let status = run(tool, &world, &["status"]);
     let line = "a: .gantrycd/state/a.json, serial 1, cached less than a minute ago";
     assert!(status.out.lines().any(|it| it == line), "{}", status.out);
-    assert!(scan_for_secrets(world.root()) > 8);
+    // This panics if any file contains a secret from the state.
+    let scanned_files = scan_for_secrets(world.root());
+    assert!(scanned_files > 8);
 
     // A wrong password is reported as missing credentials.
-    let mut other = std::process::Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
-    other.current_dir(world.root()).args(["refresh", "a"]);
-    other
+    let mut wrong_password = std::process::Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
+    wrong_password
+        .current_dir(world.root())
+        .args(["refresh", "a"]);
+    wrong_password
         .env("PATH", tool.search_path())
         .env("TF_HTTP_USERNAME", "user")
         .env("TF_HTTP_PASSWORD", format!("{SECRET}-wrong"));
-    let refused = run_binary(&mut other);
+    let refused = run_binary(&mut wrong_password);
     assert_eq!(refused.code, Some(1));
     assert!(
         refused.stack_messages()[0].starts_with("a: no credentials: "),

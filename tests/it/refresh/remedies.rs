@@ -1,6 +1,12 @@
 //! The summary of `check` lists *gaps*, things that it couldn't check, and suggests a remedy for
-//! each. This test follows every possible remedy, and asserts that less remains unchecked
-//! afterward. In the strings below, a `#- PATH` line starts a new file.
+//! each. This tests that every remedy works.
+//!
+//! The only test, at the end of the file, runs the five `fix_…` functions. Each of their scenarios
+//! opens a project with a gap, and has a simulated [`User`] follow the advice, which must shrink
+//! the gap. The test then verifies that no remedy in the source code was left out.
+//!
+//! In the strings below, a `#- PATH` line starts a new file. `user.import` caches state for a
+//! stack, and `a@dev` is the Terraform workspace `dev` of stack `a`.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -14,15 +20,20 @@ use indoc::{formatdoc, indoc};
 use regex::Regex;
 use serde_json::{Value, json};
 
-const REGION: &str = "provider \"aws\" { region = \"eu-west-1\" }\n";
-const ACCOUNT: &str = indoc! {r#"
+/// A provider whose region is known, but whose account isn't.
+const AWS_REGION: &str = "provider \"aws\" { region = \"eu-west-1\" }\n";
+/// A provider whose region and account are both known.
+const AWS_ACCOUNT: &str = indoc! {r#"
     provider "aws" {
       region = "eu-west-1"
       allowed_account_ids = ["111122223333"]
     }
 "#};
+/// A resource that can only be identified if its account and region are known.
 const QUEUE: &str = "resource \"aws_sqs_queue\" \"q\" { name = \"jobs\" }\n";
+/// A resource that its name alone identifies.
 const BUCKET: &str = "resource \"aws_s3_bucket\" \"b\" { bucket = \"logs\" }\n";
+/// A resource that can only be identified if its cluster is known.
 const NAMESPACE: &str = indoc! {r#"
     resource "kubernetes_namespace" "n" {
       metadata { name = "shop" }
@@ -33,6 +44,7 @@ const NAMESPACE: &str = indoc! {r#"
 struct User {
     files: Example,
     home: Example,
+    /// A mock S3 backend, with state for the key `a` and for workspace `prod` of the key `w`.
     bucket: StateBucket,
     /// Extra options for `check`.
     options: &'static str,
@@ -52,13 +64,13 @@ impl User {
         }
     }
 
-    /// Switches to a new workspace that contains `files`.
+    /// Switches to a new project that contains `files`.
     fn open(&mut self, files: &str) {
         (self.files, self.options) = (Example::empty(), "");
         self.write(&format!("#- gantrycd.hcl\n{files}"));
     }
 
-    /// Switches to a new workspace with the stack `a`, whose state hasn't been fetched. `blocks` is
+    /// Switches to a new project with the stack `a`, whose state hasn't been fetched. `blocks` is
     /// its `main.tf`, optionally followed by more files.
     fn open_stack(&mut self, blocks: &str) {
         self.open(&formatdoc! {"
@@ -71,7 +83,7 @@ impl User {
         write_files(self.files.root(), files);
     }
 
-    /// Runs a shell script in the workspace, and returns its output.
+    /// Runs a shell script in the project, and returns its output.
     fn shell(&self, script: &str) -> String {
         let binary = Path::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
         let [own, tool] = [binary.parent().unwrap(), &Tool::Terraform.search_path()]
@@ -110,10 +122,11 @@ impl User {
             panic!("no gap has the advice {advice:?}: {before:#?}");
         };
         step(self, &message(gap));
+        // A gap shrinks by disappearing, or by covering fewer resources or stacks.
         let size = |gaps: &[Value]| -> u64 {
-            let alike = gaps.iter().filter(|it| it["reason"] == gap["reason"]);
+            let same_reason = gaps.iter().filter(|it| it["reason"] == gap["reason"]);
             let sizes =
-                alike.map(|it| ["resources", "stacks"].map(|key| it[key].as_u64().unwrap()));
+                same_reason.map(|it| ["resources", "stacks"].map(|key| it[key].as_u64().unwrap()));
             sizes
                 .map(|[resources, stacks]| 1 + resources + stacks)
                 .sum()
@@ -126,25 +139,27 @@ impl User {
         self.followed.push(message(gap));
     }
 
-    /// Follows the advice to run the command that begins with `start`.
+    /// Follows the advice to run the command that begins with `start`, using `a` for the
+    /// placeholder `STACK`.
     #[track_caller]
     fn run_command(&mut self, start: &str) {
         self.follow(&format!("`{start}"), |user, message| {
-            user.shell(&find_code(message, start).replace("STACK", "a"));
+            user.shell(&find_code_span(message, start).replace("STACK", "a"));
         });
     }
 
     /// Follows the advice to paste the settings that begin with `start` into `gantrycd.hcl`.
     #[track_caller]
-    fn paste(&mut self, start: &str) {
+    fn paste_settings(&mut self, start: &str) {
         self.follow(&format!("`{start}"), |user, message| {
-            user.files.write("gantrycd.hcl", find_code(message, start));
+            user.files
+                .write("gantrycd.hcl", find_code_span(message, start));
         });
     }
 
     /// Follows `advice` by writing `files`.
     #[track_caller]
-    fn edit(&mut self, advice: &str, files: &str) {
+    fn follow_by_writing(&mut self, advice: &str, files: &str) {
         self.follow(advice, |user, _| user.write(files));
     }
 
@@ -161,48 +176,57 @@ impl User {
     }
 }
 
+/// A shell script that commits everything, creating the repository if necessary.
 const COMMIT: &str =
     "git init -q; git add -A; git -c user.name=test -c user.email=test@example.test commit -qm all";
 
 /// Returns the text between backticks in `message` that begins with `start`.
-fn find_code<'a>(message: &'a str, start: &str) -> &'a str {
+fn find_code_span<'a>(message: &'a str, start: &str) -> &'a str {
     let mut spans = message.split('`').skip(1).step_by(2);
     spans.find(|span| span.starts_with(start)).unwrap()
 }
 
+/// Returns a state that contains the bucket of [`BUCKET`].
 fn logs_state() -> Value {
     states::bucket("arn:aws:s3:::logs", 1)
 }
 
 /// Follows the remedies for missing, outdated or unusable state.
 fn fix_missing_state(user: &mut User) {
+    // The state has never been fetched.
     user.open_stack(BUCKET);
     user.run_command("gantrycd-ls refresh --all");
 
+    // The cached state looks like that of an older release, which didn't record the IDs that
+    // resources refer to (`mentions`).
     let path = ".gantrycd/state/a.json";
-    let mut inventory: Value = user.files.read(path).parse().unwrap();
-    inventory["checksum"].take();
-    (inventory["facts"].as_array_mut().unwrap()).retain(|fact| fact != "mentions");
-    user.files.write(path, inventory.to_string());
+    let mut cached: Value = user.files.read(path).parse().unwrap();
+    cached["checksum"].take();
+    (cached["facts"].as_array_mut().unwrap()).retain(|fact| fact != "mentions");
+    user.files.write(path, cached.to_string());
     user.run_command("gantrycd-ls refresh --changed");
 
+    // The stack was deleted, but its cached state remains.
     user.shell("rm -r a");
     user.run_command("gantrycd-ls refresh --force");
 
+    // The stack only has state in a Terraform workspace other than `default`.
     let backend = user.bucket.backend("w");
     user.open(&format!(
         "#- a/main.tf\n{backend}locals {{ name = terraform.workspace }}\n"
     ));
     user.run_command("gantrycd-ls refresh --all --all-workspaces");
 
+    // The configuration depends on the Terraform workspace, but no workspaces are listed.
     let queue = QUEUE.replace("\"jobs\"", "var.names[terraform.workspace]");
     user.open_stack(&formatdoc! {r#"
-        {ACCOUNT}{queue}variable "names" {{}}
+        {AWS_ACCOUNT}{queue}variable "names" {{}}
         #- a/prod.tfvars
         names = {{ prod = "jobs" }}
     "#});
     user.run_command("gantrycd-ls init");
 
+    // The backend's `bucket` is in a separate file, which `gantrycd-ls init` finds.
     let partial = user.bucket.backend("a").replace(r#"bucket = "states""#, "");
     user.open(&formatdoc! {r#"
         #- a/main.tf
@@ -210,18 +234,20 @@ fn fix_missing_state(user: &mut User) {
         bucket = "states"
     "#});
     user.follow("to find out where the state", |user, message| {
-        user.shell(find_code(message, "gantrycd-ls init"));
+        user.shell(find_code_span(message, "gantrycd-ls init"));
         user.run_command("gantrycd-ls refresh --all");
     });
 
+    // No file sets the backend's `bucket`, so the user has to fill it in.
     user.open(&format!("#- a/main.tf\n{partial}"));
     user.follow("each stack's `-backend-config` options", |user, message| {
-        let block = find_code(message, r#"stack "a""#);
+        let block = find_code_span(message, r#"stack "a""#);
         user.files
             .write("gantrycd.hcl", block.replace("BUCKET", "states"));
         user.run_command("gantrycd-ls refresh --all");
     });
 
+    // The state uses the provider addresses of Terraform 0.12.
     user.open_stack(BUCKET);
     let mut legacy = logs_state();
     legacy["resources"][0]["provider"] = "provider.aws".into();
@@ -230,6 +256,7 @@ fn fix_missing_state(user: &mut User) {
         user.import("a", &states::bucket("arn:aws:s3:::logs", 2))
     });
 
+    // Atmos generates the backend configuration, so state has to be imported.
     user.open(&formatdoc! {"
         #- atmos.yaml
         #- a/main.tf
@@ -238,41 +265,47 @@ fn fix_missing_state(user: &mut User) {
     user.write("#- gantrycd.hcl\nstack \"a@prod\" {}\n");
     user.follow("Atmos", |user, _| user.import("a@prod", &logs_state()));
 
+    // The stack has no backend, and only state can identify a VPC.
     let network = "resource \"aws_vpc\" \"v\" {}\n";
-    user.open(&format!("#- a/main.tf\n{REGION}{network}"));
+    user.open(&format!("#- a/main.tf\n{AWS_REGION}{network}"));
     user.follow("already deployed", |user, _| {
         user.import("a", &logs_state())
     });
 
-    user.open(&format!("#- a/main.tf\n{REGION}{QUEUE}{network}"));
-    user.paste(r#"stack "a""#);
+    // Declaring the account is enough for the queue, but the VPC still needs state.
+    user.open(&format!("#- a/main.tf\n{AWS_REGION}{QUEUE}{network}"));
+    user.paste_settings(r#"stack "a""#);
     user.follow("): import each stack's state", |user, _| {
         user.import("a", &logs_state())
     });
 
-    user.open_stack(&format!("{REGION}{network}#- b/main.tf\n{REGION}{QUEUE}"));
+    // The last commit deleted a stack whose state was never fetched.
+    user.open_stack(&format!(
+        "{AWS_REGION}{network}#- b/main.tf\n{AWS_REGION}{QUEUE}"
+    ));
     user.shell(&format!("{COMMIT}; git rm -qr a; {COMMIT}"));
     user.options = "--since HEAD~1";
     user.follow("check out the older revision", |user, message| {
-        let refresh = find_code(message, "gantrycd-ls refresh");
+        let refresh = find_code_span(message, "gantrycd-ls refresh");
         user.shell(&format!(
             "git checkout -q HEAD~1; {refresh}; git checkout -q -"
         ));
     });
 
     // Stacks that need different remedies each get their own, in one message.
-    user.open_stack(&format!("{BUCKET}#- b/main.tf\n{REGION}{QUEUE}"));
+    user.open_stack(&format!("{BUCKET}#- b/main.tf\n{AWS_REGION}{QUEUE}"));
     user.follow(
         "for 1 stack, run `gantrycd-ls refresh --all`; for 1 stack, ",
         |user, _| {
             user.run_command("gantrycd-ls refresh --all");
-            user.paste(r#"stack "b""#);
+            user.paste_settings(r#"stack "b""#);
         },
     );
 }
 
 /// Follows the remedies for modules and files that are missing, unreadable or not part of a stack.
 fn fix_missing_files(user: &mut User) {
+    // A remote module is missing, and so is one whose path leads into `.terraform`.
     let url = user.publish(
         "lib",
         &formatdoc! {"
@@ -289,16 +322,18 @@ fn fix_missing_files(user: &mut User) {
         user.shell("cd a; terraform get || terraform get");
     });
 
+    // A local module's path is misspelled.
     let call = |source| format!("module \"m\" {{ source = \"{source}\" }}\n");
     user.open_stack(&format!("{}#- m/main.tf\n{BUCKET}", call("../n")));
-    user.edit(
+    user.follow_by_writing(
         "verify the module's `source`",
         &format!("#- a/main.tf\n{}", call("../m")),
     );
 
+    // A file has a syntax error.
     user.open_stack("resource \"aws_s3_bucket\" \"b\" {\n");
     user.follow("fix the problems", |user, message| {
-        let command = find_code(message, "gantrycd-ls check");
+        let command = find_code_span(message, "gantrycd-ls check");
         assert!(
             user.shell(&format!("{command} --fail-on never"))
                 .contains("--> a/main.tf")
@@ -306,25 +341,29 @@ fn fix_missing_files(user: &mut User) {
         user.files.write("a/main.tf", BUCKET);
     });
 
+    // `b` has resources, but no backend or provider that would mark it as a stack.
     user.open_stack(&format!("{BUCKET}#- b/main.tf\n{QUEUE}"));
     user.run_command("gantrycd-ls init");
+    // With a required variable, `b` could also be a module, so the user has to decide.
     user.open_stack(&formatdoc! {r#"
         {BUCKET}#- b/main.tf
         variable "name" {{}}
         {QUEUE}"#});
     user.follow("if you apply one", |user, message| {
         user.files
-            .write("gantrycd.hcl", find_code(message, r#"stack "b""#));
+            .write("gantrycd.hcl", find_code_span(message, r#"stack "b""#));
     });
 
     // Simulate `git-crypt unlock`, which replaces the file with its plain text.
     user.open_stack("\0GITCRYPT\0");
-    user.edit("git-crypt unlock", &format!("#- a/main.tf\n{BUCKET}"));
+    user.follow_by_writing("git-crypt unlock", &format!("#- a/main.tf\n{BUCKET}"));
 
-    user.open_stack(&format!("{BUCKET}#- b/main.tf\n{REGION}{QUEUE}"));
+    // A sparse checkout hides `b`.
+    user.open_stack(&format!("{BUCKET}#- b/main.tf\n{AWS_REGION}{QUEUE}"));
     user.shell(&format!("{COMMIT}; git sparse-checkout set a"));
     user.run_command("git sparse-checkout disable");
 
+    // A submodule isn't checked out.
     user.shell(&format!(
         "git submodule -q add {url} team; git submodule -q deinit -f team"
     ));
@@ -339,12 +378,14 @@ fn fix_terragrunt_units(user: &mut User) {
             {BUCKET}#- a/terragrunt.hcl
             {unit}"});
     };
+    // The source depends on an environment variable.
     open(user, "terraform { source = \"../${get_env(\"KIND\")}\" }\n");
-    user.edit(
+    user.follow_by_writing(
         "environment = { KIND",
         "#- gantrycd.hcl\nenvironment = { KIND = \"m\" }\n",
     );
 
+    // A hook might write configuration files.
     open(
         user,
         indoc! {r#"
@@ -357,14 +398,15 @@ fn fix_terragrunt_units(user: &mut User) {
             }
         "#},
     );
-    user.paste("harmless_hooks");
+    user.paste_settings("harmless_hooks");
 
+    // Only running a command would reveal the download directory.
     let source = "terraform { source = \"git::file:///absent?ref=v1\" }\n";
     open(
         user,
         &format!("download_dir = run_cmd(\"mktemp\")\n{source}"),
     );
-    user.edit(
+    user.follow_by_writing(
         "TG_DOWNLOAD_DIR",
         indoc! {r#"
             #- gantrycd.hcl
@@ -372,6 +414,7 @@ fn fix_terragrunt_units(user: &mut User) {
         "#},
     );
 
+    // Terragrunt refuses to generate `main.tf`, because the module already has one.
     let unit = |rule| {
         formatdoc! {r#"
             terraform {{ source = "../m" }}
@@ -383,7 +426,7 @@ fn fix_terragrunt_units(user: &mut User) {
         "#}
     };
     open(user, &unit("error"));
-    user.edit(
+    user.follow_by_writing(
         "Terragrunt refuses",
         &format!("#- a/terragrunt.hcl\n{}", unit("skip")),
     );
@@ -391,20 +434,22 @@ fn fix_terragrunt_units(user: &mut User) {
 
 /// Follows the remedies for an unknown account, region, zone or cluster.
 fn fix_unknown_scopes(user: &mut User) {
-    user.open_stack(&format!("{REGION}{QUEUE}"));
-    user.paste(r#"stack "a""#);
+    // The account is unknown.
+    user.open_stack(&format!("{AWS_REGION}{QUEUE}"));
+    user.paste_settings(r#"stack "a""#);
 
     // One `stack` block covers all Terraform workspaces of a directory.
-    user.open_stack(&format!("{REGION}{QUEUE}"));
+    user.open_stack(&format!("{AWS_REGION}{QUEUE}"));
     for stack in ["a", "a@sandbox"] {
         user.import(
             stack,
             &json!({ "version": 4, "serial": 1, "lineage": stack, "resources": [] }),
         );
     }
-    user.paste(r#"stack "{a,a@*}""#);
+    user.paste_settings(r#"stack "{a,a@*}""#);
     assert_eq!(user.gaps(), [Value::Null; 0]);
 
+    // The provider names a profile instead of an account.
     user.open_stack(&formatdoc! {r#"
         provider "aws" {{
           region = "eu-west-1"
@@ -413,10 +458,12 @@ fn fix_unknown_scopes(user: &mut User) {
         {QUEUE}"#});
     user.run_command("gantrycd-ls init");
 
+    // The account is known, but the region isn't.
     user.open_stack(QUEUE);
     user.write("#- gantrycd.hcl\nscopes = { aws = \"111122223333\" }\n");
-    user.edit("the `region`", &format!("#- a/provider.tf\n{REGION}"));
+    user.follow_by_writing("the `region`", &format!("#- a/provider.tf\n{AWS_REGION}"));
 
+    // A Google Cloud instance also needs a zone.
     let google = |zone| {
         formatdoc! {r#"
             #- a/provider.tf
@@ -429,33 +476,39 @@ fn fix_unknown_scopes(user: &mut User) {
     user.open_stack(&formatdoc! {r#"
         resource "google_compute_instance" "i" {{ name = "web" }}
         {}"#, google("")});
-    user.edit("the `zone`", &google(r#"zone = "europe-west1-b""#));
+    user.follow_by_writing("the `zone`", &google(r#"zone = "europe-west1-b""#));
 
+    // The provider block is in a child module.
     let call = "module \"m\" { source = \"../m\" }\n";
-    user.open_stack(&format!("{call}#- m/main.tf\n{REGION}{QUEUE}"));
-    user.paste(r#"stack "a""#);
+    user.open_stack(&format!("{call}#- m/main.tf\n{AWS_REGION}{QUEUE}"));
+    user.paste_settings(r#"stack "a""#);
 
-    let login = indoc! {r#"
+    // The child module's provider selects its own credentials, so the account has to be set there.
+    let provider_with_profile = indoc! {r#"
         provider "aws" {
           region = "eu-west-1"
           profile = "other"
         }
     "#};
-    user.open_stack(&format!("{call}#- m/main.tf\n{login}{QUEUE}"));
-    user.edit(
+    user.open_stack(&format!(
+        "{call}#- m/main.tf\n{provider_with_profile}{QUEUE}"
+    ));
+    user.follow_by_writing(
         "`allowed_account_ids`",
-        &format!("#- m/main.tf\n{ACCOUNT}{QUEUE}"),
+        &format!("#- m/main.tf\n{AWS_ACCOUNT}{QUEUE}"),
     );
 
+    // The cluster is unknown.
     user.open_stack(NAMESPACE);
-    user.paste(r#"stack "a""#);
+    user.paste_settings(r#"stack "a""#);
 
+    // A child module selects the cluster with a kubeconfig file.
     user.open_stack(&formatdoc! {r#"
         {call}#- m/main.tf
         provider "kubernetes" {{ config_path = "c" }}
         {NAMESPACE}"#});
     let provider = "provider \"kubernetes\" { host = \"https://k8s.example.com\" }\n";
-    user.edit(
+    user.follow_by_writing(
         "in the root module",
         &formatdoc! {"
             #- a/provider.tf
@@ -466,11 +519,13 @@ fn fix_unknown_scopes(user: &mut User) {
 
 /// Follows the remedies for values that are unknown or sensitive.
 fn fix_unknown_values(user: &mut User) {
+    // The region comes from a variable that has no value.
     let settings = "#- gantrycd.hcl\nvariables = { v = \"eu-west-1\" }\n";
-    let provider = ACCOUNT.replace("\"eu-west-1\"", "var.v");
+    let provider = AWS_ACCOUNT.replace("\"eu-west-1\"", "var.v");
     user.open_stack(&format!("variable \"v\" {{}}\n{provider}{QUEUE}"));
-    user.edit("unknown values (var.v): set", settings);
+    user.follow_by_writing("unknown values (var.v): set", settings);
 
+    // The value is in a variable file that Terraform doesn't load by itself.
     user.open_stack(&formatdoc! {r#"
         variable "v" {{}}
         {provider}{QUEUE}#- a/common.tfvars
@@ -479,11 +534,12 @@ fn fix_unknown_values(user: &mut User) {
     user.files.remove("gantrycd.hcl");
     user.run_command("gantrycd-ls init");
 
+    // In `var_files`, `*` stands for the workspace name, so this refers to a missing file.
     user.write(indoc! {r#"
         #- gantrycd.hcl
         stack "a" { var_files = ["*.tfvars"] }
     "#});
-    user.edit(
+    user.follow_by_writing(
         "create a/default.tfvars",
         indoc! {r#"
             #- gantrycd.hcl
@@ -500,8 +556,9 @@ fn fix_unknown_values(user: &mut User) {
         variable "v" {{ default = "eu-west-1" }}
         variable "other" {{ default = 1 }}
         {provider}{QUEUE}"#});
-    user.edit("may override (var.v): set", settings);
+    user.follow_by_writing("may override (var.v): set", settings);
 
+    // The bucket's name can't be evaluated, but a saved plan shows it.
     user.open_stack(&BUCKET.replace("\"logs\"", "uuid()"));
     user.import("a", &logs_state());
     user.follow("(stack `a`): check a saved plan", |user, _| {
@@ -519,7 +576,8 @@ fn fix_unknown_values(user: &mut User) {
         user.options = "--plan a=$HOME/plan.json";
     });
 
-    let empty = |lineage| json!({ "version": 4, "serial": 1, "lineage": lineage, "resources": [] });
+    let empty_state =
+        |lineage| json!({ "version": 4, "serial": 1, "lineage": lineage, "resources": [] });
     // Creates stack `a` from `owner` and `state`, and a downstream stack `b` from `blocks`.
     let open_two_stacks = |user: &mut User, owner: &str, state: &Value, blocks: &str| {
         let backend = user.bucket.backend("b");
@@ -527,24 +585,26 @@ fn fix_unknown_values(user: &mut User) {
             "{owner}#- b/main.tf\n{backend}variable \"v\" {{}}\n{blocks}"
         ));
         user.import("a", state);
-        user.import("b", &empty("b"));
+        user.import("b", &empty_state("b"));
     };
+    // An unknown policy in `b` might refer to the bucket of `a`.
     let policy = "resource \"aws_iam_role_policy\" \"p\" { policy = var.v }\n";
     open_two_stacks(user, "", &logs_state(), policy);
-    user.edit(
+    user.follow_by_writing(
         "set the value in the configuration",
         "#- b/terraform.tfvars\nv = \"{}\"\n",
     );
 
     let state_with_instance = |lineage, resource_type, instance| {
-        let mut state = empty(lineage);
+        let mut state = empty_state(lineage);
         state["resources"] = json!([{
             "mode": "managed", "type": resource_type, "name": "r", "instances": [instance],
             "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
         }]);
         state
     };
-    let policy = format!("{ACCOUNT}resource \"aws_s3_bucket_policy\" \"r\" {{}}\n");
+    // A bucket policy in `b` names its bucket in a sensitive attribute.
+    let policy = format!("{AWS_ACCOUNT}resource \"aws_s3_bucket_policy\" \"r\" {{}}\n");
     let mut instance = json!({ "attributes": { "bucket": "logs" } });
     instance["sensitive_attributes"] = json!([[{ "type": "get_attr", "value": "bucket" }]]);
     let mut logs = logs_state();
@@ -563,7 +623,8 @@ fn fix_unknown_values(user: &mut User) {
         );
     });
 
-    let mut state = empty("a");
+    // `a` removes the key `old` from an output, and `b` looks up an unknown key in it.
+    let mut state = empty_state("a");
     state["outputs"] = json!({ "ids": { "value": { "old": 1, "kept": 1 } } });
     let host = &user.bucket.0.host;
     let reader = formatdoc! {r#"
@@ -579,7 +640,7 @@ fn fix_unknown_values(user: &mut User) {
         &state,
         &reader,
     );
-    user.edit(
+    user.follow_by_writing(
         "review how the output is used",
         "#- b/terraform.tfvars\nv = \"kept\"\n",
     );
@@ -589,18 +650,21 @@ fn fix_unknown_values(user: &mut User) {
 /// the end of a gap's message.
 fn read_remedies() -> Vec<Regex> {
     let source = include_str!("../../../src/views/setup/remedy.rs");
-    let [attribute, line_break, field] =
+    // These match an `#[error("…")]` attribute, a `\` that continues its string on the next line,
+    // and a placeholder such as `{0}`.
+    let [attribute, line_break, placeholder] =
         [r#"#\[error\(\s*"([^"]*)"\s*\)\]"#, r"\\\n\s*", r"\{\d\}"]
             .map(|pattern| Regex::new(pattern).unwrap());
     let remedies = Vec::from_iter(attribute.captures_iter(source).map(|found| {
         let text = line_break.replace_all(&found[1], "");
         let parts = Vec::from_iter(
-            field
+            placeholder
                 .split(&text)
                 .map(|part| regex::escape(&part.replace("{{", "{").replace("}}", "}"))),
         );
         Regex::new(&format!(": {}$", parts.join(".+"))).unwrap()
     }));
+    // No variant may be missed by the pattern.
     assert_eq!(remedies.len(), source.matches("#[error").count());
     remedies
 }

@@ -1,5 +1,9 @@
 //! Tests that cached state is only considered current if it is undamaged and the backend hasn't
 //! contradicted it.
+//!
+//! The backend is the fake `tofu` of a `World`, which lists the Terraform workspaces in the file
+//! `workspaces`, and prints `states/a.json` as the state of stack `a`. `bucket(arn, serial)` builds
+//! a state with one bucket, whose lineage is derived from the ARN.
 
 use std::fs;
 
@@ -8,8 +12,8 @@ use serde_json::{Value, json};
 
 use crate::refresh::{World, arn};
 
-/// Exits with 2 if any cached state is missing, outdated or unreadable.
-const REQUIRE: [&str; 2] = ["check", "--require-states"];
+/// A command that exits with 2 if any cached state is missing, outdated or unreadable.
+const REQUIRE_STATES: [&str; 2] = ["check", "--require-states"];
 
 const CACHED_STATE: &str = ".gantrycd/state/a.json";
 
@@ -19,13 +23,13 @@ fn refreshed() -> World {
     world.outside.write("workspaces", "* default\n");
     world.state("a", &bucket(&arn("a"), 7));
     assert_eq!(world.run(&["refresh", "a"]).code, Some(0));
-    assert_eq!(world.run(&REQUIRE).code, Some(0));
+    assert_eq!(world.run(&REQUIRE_STATES).code, Some(0));
     world
 }
 
 #[track_caller]
 fn expect_outdated(world: &World, stack: &str) {
-    let checked = world.run(&REQUIRE);
+    let checked = world.run(&REQUIRE_STATES);
     let reason = format!("the cached state of stack `{stack}` is outdated");
     assert!(
         checked.code == Some(2) && checked.err.contains(&reason),
@@ -38,35 +42,38 @@ fn cached_state_that_the_backend_contradicts_is_kept_but_marked_outdated() {
     let world = refreshed();
     let mut other_lineage = bucket(&arn("other"), 9);
     other_lineage["lineage"] = json!("another");
-    let older = bucket(&arn("other"), 6)
-        .to_string()
-        .replace("of arn:aws:s3:::other", "of arn:aws:s3:::a");
+    let mut older = bucket(&arn("other"), 6);
+    older["lineage"] = bucket(&arn("a"), 7)["lineage"].take();
     // The backend returns an older serial, another lineage, or no state at all.
-    for contradiction in [older, other_lineage.to_string(), String::new()] {
+    for contradiction in [older.to_string(), other_lineage.to_string(), String::new()] {
         world.outside.write("states/a.json", contradiction);
         world.run(&["refresh", "a"]);
         expect_outdated(&world, "a");
+        // `export` still lists the bucket from the cached state.
         assert!(world.run(&["export"]).out.contains(&arn("a")));
 
+        // Once the backend agrees again, the cached state is current.
         world.state("a", &bucket(&arn("a"), 7));
         assert_eq!(world.run(&["refresh"]).out, "1 of 1 stack refreshed\n");
-        assert_eq!(world.run(&REQUIRE).code, Some(0));
+        assert_eq!(world.run(&REQUIRE_STATES).code, Some(0));
     }
     // A failed fetch says nothing about the state, so the cache stays current.
     world.set_behavior("a", "fail");
     assert_eq!(world.run(&["refresh", "a"]).code, Some(1));
-    assert_eq!(world.run(&REQUIRE).code, Some(0));
+    assert_eq!(world.run(&REQUIRE_STATES).code, Some(0));
 }
 
 #[test]
 fn state_cached_by_an_older_release_can_be_marked_outdated() {
     let world = refreshed();
+    // Older releases didn't write the `outdated` field.
     let without_flag = world
         .workspace
         .read(CACHED_STATE)
         .replace("\"outdated\":false,", "");
     world.workspace.write(CACHED_STATE, without_flag);
-    assert_eq!(world.run(&REQUIRE).code, Some(0));
+    assert_eq!(world.run(&REQUIRE_STATES).code, Some(0));
+    // An older serial in the backend contradicts the cached state.
     world.state("a", &bucket(&arn("a"), 6));
     world.run(&["refresh", "a"]);
     expect_outdated(&world, "a");
@@ -83,6 +90,7 @@ fn state_cached_by_an_older_release_can_be_marked_outdated() {
 fn cached_state_is_marked_outdated_if_newer_state_cannot_be_saved() {
     let world = refreshed();
     let mut newer = bucket(&arn("a"), 8);
+    // A long output name makes the cache file exceed the size limit below.
     newer["outputs"]["x".repeat(4096)] = json!({ "value": 1, "type": "number" });
     world.state("a", &newer);
     // Simulate a full disk, by making any write beyond a file's first block fail.
@@ -100,8 +108,9 @@ fn cached_state_is_marked_outdated_if_newer_state_cannot_be_saved() {
 }
 
 #[test]
-fn deleted_workspace_or_first_apply_in_a_new_one_marks_the_cache_outdated() {
+fn cached_state_is_marked_outdated_when_terraform_workspaces_are_added_or_deleted() {
     let world = World::new(&["a"]);
+    // Cache the workspaces `default` and `dev`, and then delete `dev` from the backend.
     world.run(&["refresh", "a", "--all-workspaces"]);
     world.outside.write("workspaces", "* default\n");
     world.run(&["refresh", "a", "--all-workspaces"]);
@@ -111,7 +120,7 @@ fn deleted_workspace_or_first_apply_in_a_new_one_marks_the_cache_outdated() {
     fs::remove_dir_all(world.workspace.path(".gantrycd")).unwrap();
     world.set_behavior("a", "nothing");
     world.run(&["refresh", "a"]);
-    assert_eq!(world.run(&REQUIRE).code, Some(0));
+    assert_eq!(world.run(&REQUIRE_STATES).code, Some(0));
     world.outside.write("workspaces", "* default\n  prod\n");
     world.run(&["refresh", "a"]);
     expect_outdated(&world, "a");
@@ -123,21 +132,22 @@ fn cached_state_with_a_wrong_checksum_is_rejected_and_fetched_again() {
     let stored = world.workspace.read(CACHED_STATE);
     let mut emptied: Value = stored.parse().unwrap();
     emptied["resources"] = json!([]);
-    for damaged in [stored.replace(":::a\"", ":::z\""), emptied.to_string()] {
+    let other_arn = stored.replace(":::a\"", ":::z\"");
+    for damaged in [other_arn, emptied.to_string()] {
         world.workspace.write(CACHED_STATE, damaged);
-        let checked = world.run(&REQUIRE);
+        let checked = world.run(&REQUIRE_STATES);
         assert!(
             checked.code == Some(2) && checked.out.contains("its `checksum` doesn't match"),
             "{checked:?}"
         );
         assert_eq!(world.run(&["refresh"]).out, "1 of 1 stack refreshed\n");
-        assert_eq!(world.run(&REQUIRE).code, Some(0));
+        assert_eq!(world.run(&REQUIRE_STATES).code, Some(0));
     }
     // The checksum is optional, and isn't affected by whitespace.
     emptied.as_object_mut().unwrap().remove("checksum");
     let reformatted = stored.replace('\n', "\r\n").replace("\":", "\": ") + "\n";
     for valid in [emptied.to_string(), reformatted] {
         world.workspace.write(CACHED_STATE, valid);
-        assert_eq!(world.run(&REQUIRE).code, Some(0));
+        assert_eq!(world.run(&REQUIRE_STATES).code, Some(0));
     }
 }

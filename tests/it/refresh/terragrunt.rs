@@ -1,6 +1,9 @@
 //! Tests for refreshing Terragrunt units, both with real Terragrunt and OpenTofu and with a fake
-//! `terragrunt`. In `AppliedUnits`, the unit `live/app` depends on the output `vpc_id` of
-//! `live/network`.
+//! `terragrunt`.
+//!
+//! In `AppliedUnits`, the unit `live/app` depends on the output `vpc_id` of `live/network`, whose
+//! source is `modules/network`. `units.gantrycd_ls(DIRECTORY)` builds a command that runs in that
+//! directory, where `""` is the root.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -14,7 +17,7 @@ use serde_json::Value;
 use crate::refresh::{Run, World, run_binary};
 
 /// Returns each finding in a JSON report as `PATH CODE`.
-fn codes(checked: &Run) -> Vec<String> {
+fn findings(checked: &Run) -> Vec<String> {
     let report: Value = serde_json::from_str(&checked.out).expect(&checked.err);
     let findings = report["findings"].as_array().unwrap().iter();
     let describe = |it: &Value| format!("{} {}", it["path"], it["code"]).replace('"', "");
@@ -37,6 +40,7 @@ fn renamed_output_is_reported_after_refresh_and_really_breaks_terragrunt_plan() 
         refreshed.out.contains("2 of 2 stacks refreshed"),
         "{refreshed:?}"
     );
+    // Refreshing never writes to the backend.
     let requests = units.server.requests();
     assert!(
         requests.iter().all(|it| it.starts_with("GET")),
@@ -50,15 +54,17 @@ fn renamed_output_is_reported_after_refresh_and_really_breaks_terragrunt_plan() 
                 .args(arguments),
         )
     };
-    assert_eq!(codes(&check(&["--require-states"])), [""; 0]);
+    assert_eq!(findings(&check(&["--require-states"])), [""; 0]);
 
+    // Rename the output that `live/app` reads.
     let module = "modules/network/main.tf";
     units.workspace.write(
         module,
         units.workspace.read(module).replace("\"vpc_id\"", "\"id\""),
     );
-    assert_eq!(codes(&check(&[])), BROKEN_READER);
+    assert_eq!(findings(&check(&[])), BROKEN_READER);
 
+    // A saved plan of the rename must reveal the same breaking change.
     tools::run(
         units
             .terragrunt("live/network")
@@ -69,7 +75,7 @@ fn renamed_output_is_reported_after_refresh_and_really_breaks_terragrunt_plan() 
             .terragrunt("live/network")
             .args(["show", "-json", "plan.bin"]),
     );
-    // Skip the first line, which `run_cmd` printed.
+    // Skip the first line, which a `run_cmd` call in the fixture's `root.hcl` printed.
     units
         .workspace
         .write("live/network/shown.txt", plan.split_once('\n').unwrap().1);
@@ -79,12 +85,13 @@ fn renamed_output_is_reported_after_refresh_and_really_breaks_terragrunt_plan() 
         module,
         format!("{edited}output \"vpc_id\" {{ value = 1 }}\n"),
     );
-    let with_plan = codes(&check(&["--plan", ".=shown.txt"]));
+    let with_plan = findings(&check(&["--plan", ".=shown.txt"]));
     assert!(
         with_plan.iter().any(|it| it.ends_with("breaks-reader")),
         "{with_plan:?}"
     );
 
+    // Applying the rename really does break `live/app`.
     tools::run(units.terragrunt("live/network").args(["apply", "plan.bin"]));
     let reader = units.terragrunt("live/app").arg("plan").output().unwrap();
     assert!(
@@ -97,16 +104,18 @@ fn renamed_output_is_reported_after_refresh_and_really_breaks_terragrunt_plan() 
 #[ignore = "needs Terragrunt and OpenTofu"]
 fn all_workspaces_flag_succeeds_on_a_backend_without_workspaces() {
     let units = AppliedUnits::create();
+    // The units use the `http` backend, which doesn't support Terraform workspaces.
     let arguments = ["refresh", "--all", "--all-workspaces"];
     let refreshed = run_binary(units.gantrycd_ls("").args(arguments));
     assert_eq!(refreshed.code, Some(0), "{refreshed:?}");
     assert!(refreshed.out.contains("2 of 2 stacks"), "{refreshed:?}");
 }
 
-/// The dependency has outputs, but not the one that is mocked.
+/// `live/app` reads the output `other`, which `live/network` doesn't have. gantrycd-ls must report
+/// that in exactly the cases in which `terragrunt apply` fails.
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn mock_outputs_prevent_a_finding_exactly_when_terragrunt_would_use_them() {
+fn mocked_output_is_reported_missing_only_if_terragrunt_apply_fails() {
     let units = AppliedUnits::refreshed();
     let (path, mock) = (
         "live/app/terragrunt.hcl",
@@ -119,10 +128,14 @@ fn mock_outputs_prevent_a_finding_exactly_when_terragrunt_would_use_them() {
     let merged = r#"mock_outputs_merge_strategy_with_state = "shallow""#;
     let only_plan = r#"mock_outputs_allowed_terraform_commands = ["plan"]"#;
     for (arguments, is_broken) in [
+        // By default, mocks are ignored once the dependency has any outputs.
         (vec![mock], true),
+        // Merging adds the mock to the real outputs.
         (vec![mock, merged], false),
+        // The mock isn't allowed during an apply.
         (vec![mock, merged, only_plan], true),
     ] {
+        // Insert the arguments into the `dependency` block, above its `config_path`.
         let arguments = format!("{}\n  config_path", arguments.join("\n"));
         units
             .workspace
@@ -132,11 +145,10 @@ fn mock_outputs_prevent_a_finding_exactly_when_terragrunt_would_use_them() {
             .terragrunt("live/app")
             .args(["apply", "-auto-approve"])
             .output();
-        let verdicts = [
-            !codes(&checked).is_empty(),
-            !applied.unwrap().status.success(),
-        ];
-        assert_eq!(verdicts, [is_broken; 2], "{arguments}");
+        let is_reported = !findings(&checked).is_empty();
+        let apply_fails = !applied.unwrap().status.success();
+        assert_eq!(is_reported, is_broken, "{arguments}");
+        assert_eq!(apply_fails, is_broken, "{arguments}");
     }
 }
 
@@ -145,6 +157,8 @@ fn mock_outputs_prevent_a_finding_exactly_when_terragrunt_would_use_them() {
 fn module_in_the_terragrunt_cache_is_used_until_its_version_changes() {
     let units = AppliedUnits::create();
     let workspace = &units.workspace;
+    // Switch `live/network` to a remote module that lacks `vpc_id`, and define that output in the
+    // unit's own file instead. Refreshing makes Terragrunt copy both into its cache.
     let catalog = crate::refresh::Example::empty();
     catalog.write("network/main.tf", "output \"subnet_id\" { value = 1 }\n");
     git::run(catalog.root(), "init");
@@ -164,13 +178,14 @@ fn module_in_the_terragrunt_cache_is_used_until_its_version_changes() {
     workspace.write("live/network/own.tf", "output \"vpc_id\" { value = 1 }\n");
     tools::run(units.gantrycd_ls("").args(["refresh", "live/network"]));
     let check = || run_binary(units.gantrycd_ls("").args(["check", "--format=json"]));
-    assert_eq!(codes(&check()), [""; 0]);
+    assert_eq!(findings(&check()), [""; 0]);
 
     // Terragrunt's cache still has a copy of the deleted file, which must be ignored.
     workspace.remove("live/network/own.tf");
-    assert_eq!(codes(&check()), BROKEN_READER);
+    assert_eq!(findings(&check()), BROKEN_READER);
+    // The cached module is of the wrong version now, so its outputs are unknown.
     workspace.write(path, workspace.read(path).replace("/v1", "/v2"));
-    assert_eq!(codes(&check()), [""; 0]);
+    assert_eq!(findings(&check()), [""; 0]);
     let text = run_binary(units.gantrycd_ls("").arg("check")).out;
     assert!(
         text.contains("run `gantrycd-ls refresh --modules`"),
@@ -180,7 +195,7 @@ fn module_in_the_terragrunt_cache_is_used_until_its_version_changes() {
 
 /// Creates the unit `a` and a fake `terragrunt` that reports `version` and runs `script` for `state
 /// pull`. In the script, `STATE` stands for the path of a valid state file.
-fn with_fake(version: &str, script: &str) -> World {
+fn with_fake_terragrunt(version: &str, script: &str) -> World {
     let world = World::new(&[]);
     let unit = indoc! {r#"
         terraform { source = "tfr:///shop/bucket/aws" }
@@ -190,6 +205,8 @@ fn with_fake(version: &str, script: &str) -> World {
     world.state("a", &bucket("arn:aws:s3:::a", 1));
     let state = world.outside.path("states/a.json");
     let script = script.replace("STATE", state.to_str().unwrap());
+    // `run` is only used to list workspaces. The fake fails unless prompts and the creation of
+    // backends are turned off.
     let fake = formatdoc! {r#"
         #!/bin/sh
         [ "$1" = --version ] && exec echo 'terragrunt version {version}'
@@ -212,33 +229,37 @@ fn terragrunt_older_than_0_87_is_refused() {
         ("v0.86.2", true),
         ("v0.87.0", false),
         ("1.0.6", false),
+        // A version that can't be parsed is accepted.
         ("latest", false),
     ] {
-        let world = with_fake(version, "cat STATE");
+        let world = with_fake_terragrunt(version, "cat STATE");
         let run = world.run(&["refresh", "--all"]);
         let message = "Terragrunt 0.86.2 creates missing state buckets without asking";
-        assert_eq!(
-            [run.err.contains(message), world.cached("a").is_none()],
-            [is_refused; 2],
-            "{run:?}"
-        );
+        assert_eq!(run.err.contains(message), is_refused, "{run:?}");
+        assert_eq!(world.cached("a").is_none(), is_refused, "{run:?}");
         assert_eq!(world.call_count(), 0, "`tofu` ran");
     }
 }
 
 #[test]
 fn terragrunt_output_is_accepted_only_if_it_has_exactly_one_complete_state() {
+    // Each case has the script for `state pull`, and a fragment of what `refresh` should print.
     for (script, expected) in [
+        // Text around the state, such as the output of hooks, is skipped.
         (
             r#"printf '{"version": 1}'; cat STATE; echo '}'"#,
             "1 of 1 stack refreshed",
         ),
+        // The output is JSON, but contains no state.
         (r#"echo '{"version": 1}'"#, "1 without state yet"),
+        // The state is truncated.
         ("head -c 400 STATE", "1 unreadable"),
+        // There are two states with different lineages.
         ("cat STATE; sed s/of/from/ STATE", "1 unreadable"),
+        // Terragrunt fails, and the failure is classified as "other".
         ("echo 'ERROR run terragrunt init' >&2; exit 1", "1 other"),
     ] {
-        let world = with_fake("v1.0.0", script);
+        let world = with_fake_terragrunt("v1.0.0", script);
         let run = world.run(&["refresh", "a"]);
         assert!(
             format!("{}{}", run.out, run.err).contains(expected),
@@ -249,8 +270,9 @@ fn terragrunt_output_is_accepted_only_if_it_has_exactly_one_complete_state() {
 }
 
 #[test]
-fn terragrunt_does_not_run_where_its_init_would_create_a_state() {
-    let world = with_fake("v1.0.0", "cat STATE");
+fn unit_whose_backend_would_create_empty_state_is_only_fetched_with_init_flag() {
+    let world = with_fake_terragrunt("v1.0.0", "cat STATE");
+    // Terragrunt initializes the backend, and initializing `kubernetes` creates empty state.
     let path = "a/terragrunt.hcl";
     world
         .workspace

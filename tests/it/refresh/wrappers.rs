@@ -8,9 +8,10 @@ use crate::refresh::World;
 #[test]
 fn ci_wrapper_cannot_copy_state_to_github_step_files_or_logs() {
     let world = World::new(&["a"]);
-    // The fake `tofu` appends the state to every file that the variables below point to.
+    // The fake `tofu` appends the state to every file that the variables below point to. `refresh`
+    // must redirect or unset them all, so that the file `leak` stays empty.
     world.set_behavior("a", "wrapper");
-    world.outside.write("kept", "");
+    world.outside.write("leak", "");
     let mut command = world.command(&["refresh", "a"]);
     for name in [
         "GITHUB_ENV",
@@ -21,16 +22,18 @@ fn ci_wrapper_cannot_copy_state_to_github_step_files_or_logs() {
         "TF_LOG_PATH",
         "TF_TEMP_LOG_PATH",
     ] {
-        command.env(name, world.outside.path("kept"));
+        command.env(name, world.outside.path("leak"));
     }
     let run = crate::refresh::run_binary(&mut command);
     assert!(world.cached("a").is_some(), "{run:?}");
-    assert_eq!(world.outside.read("kept"), "");
+    assert_eq!(world.outside.read("leak"), "");
 }
 
 #[test]
 fn setup_action_wrapper_is_bypassed_in_favor_of_the_real_binary() {
     let world = World::new(&["a"]);
+    // Like the `setup-opentofu` action, move the working program to `tofu-bin` and put a wrapper in
+    // its place. This wrapper always fails, so a successful refresh can't have run it.
     let [wrapper, wrapped] = ["bin/tofu", "bin/tofu-bin"].map(|it| world.outside.path(it));
     fs::copy(&wrapper, wrapped).unwrap();
     fs::write(

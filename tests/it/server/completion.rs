@@ -1,4 +1,8 @@
-//! Tests for completion of tag keys, realms and ignore comments in Terraform files.
+//! Tests for completion of tag keys, realms and ignore comments in Terraform files. A *realm* is a
+//! tag value that separates objects with the same ID, such as those in two emulators.
+//!
+//! Each test replaces the text of one file in a copy of `tests/example`. `$0` marks the cursor, and
+//! two of them mark a range.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{TestEditor, range};
@@ -6,7 +10,7 @@ use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 const FILE: &str = "live/orders/queues.tf";
-const REALM: &str = "gantrycd:resource-identity-realm";
+const REALM_KEY: &str = "gantrycd:resource-identity-realm";
 
 /// Builds the capabilities of a client with this `completionItem` support.
 fn completion_capabilities(item: Value) -> Value {
@@ -20,16 +24,16 @@ fn complete(editor: &mut TestEditor, text: &str) -> Value {
     editor.complete_at(FILE, text)
 }
 
-fn item_labels(complete: &Value) -> Vec<&str> {
-    let items = complete["items"].as_array().map_or(&[][..], |it| it);
+fn item_labels(list: &Value) -> Vec<&str> {
+    let items = list["items"].as_array().map_or(&[][..], |it| it);
     items
         .iter()
         .map(|it| it["label"].as_str().unwrap())
         .collect()
 }
 
-/// A queue that merges `local.common` into its tags.
-const MERGED: &str = indoc! {r#"
+/// A queue that merges `local.common` into its tags, so that the keys of that local are tag keys.
+const QUEUE_WITH_COMMON_TAGS: &str = indoc! {r#"
     resource "aws_sqs_queue" "q" {
       tags = merge(local.common, { Name = "q" })
     }
@@ -47,35 +51,39 @@ fn tag_keys_are_snippets_if_the_editor_supports_them() {
 
     // Positions are in UTF-16 code units, so `gan` spans columns 24 to 27 although `é😀` takes six
     // bytes.
-    let text = format!("{MERGED}locals {{\n  common = {{ \"é😀\" = 1, gan$0tr");
+    let text = format!("{QUEUE_WITH_COMMON_TAGS}locals {{\n  common = {{ \"é😀\" = 1, gan$0tr");
     let found = complete(&mut editor, &text);
-    assert_eq!(item_labels(&found), [REALM, "gantrycd:resource-identity"]);
+    assert_eq!(
+        item_labels(&found),
+        [REALM_KEY, "gantrycd:resource-identity"]
+    );
     assert_eq!(found["isIncomplete"], false);
     let first = &found["items"][0];
     assert_eq!(first["insertTextFormat"], 2, "a snippet");
-    assert_eq!(first["filterText"], REALM);
+    assert_eq!(first["filterText"], REALM_KEY);
     let edit = &first["textEdit"];
-    assert_eq!(edit["newText"], format!(r#""{REALM}" = "$1""#));
+    assert_eq!(edit["newText"], format!(r#""{REALM_KEY}" = "$1""#));
+    // Inserting replaces `gan`, up to the cursor, while replacing covers all of `gantr`.
     assert_eq!(edit["insert"], range([4, 24, 4, 27]));
     assert_eq!(edit["replace"], range([4, 24, 4, 29]));
     // A key that is already in quotes is completed without a snippet.
     let text = formatdoc! {r#"
-        {MERGED}locals {{
+        {QUEUE_WITH_COMMON_TAGS}locals {{
           common = {{ "$0" }}
         }}
     "#};
     let found = complete(&mut editor, &text);
     assert_eq!(found["isIncomplete"], true);
     assert_eq!(found["items"][0]["insertTextFormat"], json!(null));
-    assert_eq!(found["items"][0]["textEdit"]["newText"], REALM);
+    assert_eq!(found["items"][0]["textEdit"]["newText"], REALM_KEY);
 }
 
 #[test]
-fn tag_keys_are_plain_text_in_other_editors() {
+fn tag_keys_are_plain_text_if_the_editor_does_not_support_snippets() {
     let example = Example::copy();
     let mut editor = TestEditor::start(example.root());
     let text = formatdoc! {"
-        {MERGED}locals {{
+        {QUEUE_WITH_COMMON_TAGS}locals {{
           common = {{
             gan$0
           }}
@@ -85,7 +93,7 @@ fn tag_keys_are_plain_text_in_other_editors() {
     let first = &found["items"][0];
     assert_eq!(first["insertTextFormat"], json!(null));
     let edit =
-        json!({ "range": editor.range_at(FILE, "gan"), "newText": format!("\"{REALM}\" = ") });
+        json!({ "range": editor.range_at(FILE, "gan"), "newText": format!("\"{REALM_KEY}\" = ") });
     assert_eq!(first["textEdit"], edit);
 }
 
@@ -93,32 +101,33 @@ fn tag_keys_are_plain_text_in_other_editors() {
 fn realms_are_completed_with_the_number_of_stacks_that_use_them() {
     let example = Example::copy();
     let mut editor = TestEditor::start(example.root());
-    let realm = |value: &str| {
+    let with_realm = |value: &str| {
         formatdoc! {r#"
-            {MERGED}locals {{
+            {QUEUE_WITH_COMMON_TAGS}locals {{
               common = {{
-                "{REALM}" = {value}
+                "{REALM_KEY}" = {value}
               }}
             }}
         "#}
     };
-    let found = complete(&mut editor, &realm("\"loc$0"));
+    // The stack `emulators/alice` uses this realm. The completion adds the missing closing quote.
+    let found = complete(&mut editor, &with_realm("\"loc$0"));
     assert_eq!(item_labels(&found), ["localstack-alice"]);
     let only = &found["items"][0];
     assert_eq!(only["detail"], "used by 1 stack");
     let edit =
         json!({ "range": editor.range_at(FILE, "\"$0loc$0"), "newText": "localstack-alice\"" });
     assert_eq!(only["textEdit"], edit);
-    // Unsaved changes in other stacks are included in the count.
+    // An unsaved change that gives `emulators/bob` the same realm is included in the count.
     let providers = example.read("emulators/bob/providers.tf");
     let corrected = providers.replace("localstack/bob", "localstack-alice");
     editor.open_with("emulators/bob/providers.tf", &corrected);
-    let found = complete(&mut editor, &realm("\"$0\""));
+    let found = complete(&mut editor, &with_realm("\"$0\""));
     assert_eq!(found["items"][0]["detail"], "used by 2 stacks");
 }
 
 #[test]
-fn the_ignore_comment_is_completed_only_above_resources() {
+fn ignore_comment_is_completed_only_directly_above_a_resource() {
     let example = Example::copy();
     let mut editor = TestEditor::start(example.root());
     let comment = "# gan$0\nresource \"aws_sqs_queue\" \"q\" {}\n";
@@ -136,11 +145,13 @@ fn the_ignore_comment_is_completed_only_above_resources() {
     );
     // Nothing is offered in these places.
     for text in [
+        // A blank line separates the comment from the resource.
         indoc! {r#"
             # gantrycd:$0
 
             resource "aws_sqs_queue" "q" {}
         "#},
+        // The cursor is in a value or an argument name that has nothing to do with tags.
         indoc! {r#"
             resource "aws_sqs_queue" "q" {
               name = "$0"
@@ -151,11 +162,13 @@ fn the_ignore_comment_is_completed_only_above_resources() {
               name-$0
             }
         "#},
+        // This resource type doesn't support tags.
         indoc! {r#"
             resource "aws_kms_alias" "q" {
               tags = { gan$0 }
             }
         "#},
+        // The key doesn't start like one of ours.
         indoc! {r#"
             resource "aws_sqs_queue" "q" {
               tags = {
@@ -163,6 +176,7 @@ fn the_ignore_comment_is_completed_only_above_resources() {
               }
             }
         "#},
+        // No resource uses this local as tags.
         "locals {\n  common = { \"gan$0\n}\n",
     ] {
         assert_eq!(complete(&mut editor, text), json!(null), "{text}");

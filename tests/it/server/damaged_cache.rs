@@ -1,5 +1,8 @@
-//! Tests that the server recovers when its cache file, from which it reads resource instances on
-//! demand, is damaged during a session.
+//! Tests that the language server recovers when its cache is damaged during a session.
+//!
+//! The server keeps parsed state files in the user's cache directory, and reads resource instances
+//! from there on demand. If that fails and the state file has changed as well, it has to reload
+//! everything.
 
 use std::fs;
 
@@ -9,7 +12,7 @@ use gantrycd_support::test_editor::{FileEvents, TestEditor, server};
 use gantrycd_support::tools::wait_until;
 use serde_json::json;
 
-const CODE: &str = r#"resource "aws_vpc" "v" {}"#;
+const VPC: &str = r#"resource "aws_vpc" "v" {}"#;
 
 /// Builds a state file in which `aws_vpc.v` manages the VPC with this ID.
 fn state(lineage: &str, vpc: &str) -> String {
@@ -18,9 +21,11 @@ fn state(lineage: &str, vpc: &str) -> String {
     json!({ "version": 4, "lineage": lineage, "resources": [resource] }).to_string()
 }
 
-/// Runs `check` until it no longer plans any stack, which means that all state is cached. This
-/// takes several runs, because a state file that was only just written isn't cached.
+/// Runs `gantrycd-ls check` until its statistics show `plans 0`, which means that every stack came
+/// from the cache. This takes several runs, because a state file that was only just written isn't
+/// cached.
 fn fill_cache(workspace: &Example, cache: &Example) {
+    // `server()` is just a command for the `gantrycd-ls` binary.
     let mut check = server();
     check
         .args(["check", "--stats"])
@@ -38,10 +43,10 @@ fn fill_cache(workspace: &Example, cache: &Example) {
 
 #[test]
 fn workspace_is_reloaded_when_the_cache_is_damaged_and_state_has_changed() {
-    for is_edit in [true, false] {
+    for is_triggered_by_edit in [true, false] {
         let workspace = Example::empty();
         for (stack, vpc) in [("a", "vpc-1"), ("b", "vpc-2")] {
-            workspace.write(&format!("{stack}/main.tf"), CODE);
+            workspace.write(&format!("{stack}/main.tf"), VPC);
             workspace.write(&format!("{stack}/terraform.tfstate"), state(stack, vpc));
         }
         let cache = Example::empty();
@@ -58,13 +63,14 @@ fn workspace_is_reloaded_when_the_cache_is_damaged_and_state_has_changed() {
         }
 
         // Both an edit and a hover make the server read from the cache.
-        if is_edit {
-            editor.open_with("a/main.tf", &format!("{CODE}\n"));
+        if is_triggered_by_edit {
+            editor.open_with("a/main.tf", &format!("{VPC}\n"));
         } else {
             editor.open("a/main.tf");
             let params = editor.params_at("a/main.tf", "r$0esource");
             editor.send_request("textDocument/hover", params);
         }
+        // The duplicate on line 1 shows that the new state of `a` was loaded.
         assert_eq!(editor.problems("b/main.tf"), ["1 error duplicate-identity"]);
         assert_eq!(
             editor.take_log(),

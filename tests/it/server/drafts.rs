@@ -1,5 +1,8 @@
-//! Tests for *drafts*: the responses that the server gives from a few stacks, before it has planned
-//! them all. The tests pause planning with `Hold::Plans` to observe them.
+//! Tests for *drafts*: quick responses that the language server computes from a few stacks, before
+//! it has planned (evaluated) them all. The tests pause planning with `Hold::Plans`, so any
+//! response during that time is a draft. An edit only uses drafts if it affects at least 16 stacks.
+//!
+//! `$0` marks the cursor, and `editor.problems` returns `LINE SEVERITY CODE`.
 
 use std::time::Duration;
 
@@ -10,7 +13,7 @@ use serde_json::Value;
 
 const MODULE: &str = "m/main.tf";
 const STACK: &str = "s0/main.tf";
-const QUEUE: &str = indoc! {r#"
+const QUEUE_AND_LOCAL: &str = indoc! {r#"
     resource "aws_sqs_queue" "q" {
       tags = {}
     }
@@ -19,16 +22,14 @@ const QUEUE: &str = indoc! {r#"
     }
 "#};
 
-const TAGS: [&str; 2] = [
-    "gantrycd:resource-identity-realm",
-    "gantrycd:resource-identity",
-];
+const REALM_KEY: &str = "gantrycd:resource-identity-realm";
+const ID_KEY: &str = "gantrycd:resource-identity";
 
 /// Creates [`MODULE`] and this many stacks, `s0`, `s1` and so on, that call it. The module and each
-/// stack contain [`QUEUE`].
+/// stack contain [`QUEUE_AND_LOCAL`].
 fn workspace(stacks: usize) -> Example {
     let example = Example::empty();
-    example.write(MODULE, QUEUE);
+    example.write(MODULE, QUEUE_AND_LOCAL);
     for stack in 0..stacks {
         let root = indoc! {r#"
             terraform {
@@ -38,7 +39,10 @@ fn workspace(stacks: usize) -> Example {
               source = "../m"
             }
         "#};
-        example.write(&format!("s{stack}/main.tf"), format!("{QUEUE}{root}"));
+        example.write(
+            &format!("s{stack}/main.tf"),
+            format!("{QUEUE_AND_LOCAL}{root}"),
+        );
     }
     example
 }
@@ -53,6 +57,7 @@ fn start_and_pause_planning(example: &Example) -> TestEditor {
     editor
 }
 
+/// Returns the labels in a completion list.
 fn labels(list: Value) -> Vec<Value> {
     Vec::from_iter(
         list["items"]
@@ -69,9 +74,9 @@ fn complete_tag_key(editor: &mut TestEditor, file: &str) -> Vec<Value> {
     labels(editor.complete_at(file, r#""gantrycd:$0""#))
 }
 
-/// Returns [`QUEUE`] with a realm tag. A realm that contains a space is malformed.
+/// Returns [`QUEUE_AND_LOCAL`] with a realm tag. A realm that contains a space is malformed.
 fn with_realm(realm: &str) -> String {
-    QUEUE.replace("{}", &format!(r#"{{ "{}" = "{realm}" }}"#, TAGS[0]))
+    QUEUE_AND_LOCAL.replace("{}", &format!(r#"{{ "{REALM_KEY}" = "{realm}" }}"#))
 }
 
 #[test]
@@ -83,12 +88,12 @@ fn editing_a_module_shared_by_300_stacks_does_not_delay_completion_or_hover() {
     assert!(hover.contains("\"new\""));
     editor.open(STACK);
     for file in [MODULE, STACK] {
-        assert_eq!(complete_tag_key(&mut editor, file), TAGS);
+        assert_eq!(complete_tag_key(&mut editor, file), [REALM_KEY, ID_KEY]);
     }
 }
 
 #[test]
-fn completion_does_not_wait_for_the_first_analysis() {
+fn completion_findings_and_hover_are_available_before_the_first_analysis() {
     let example = workspace(300);
     let state = r#"{"version": 4, "serial": 1, "lineage": "x", "resources": []}"#;
     example.write("s1/terraform.tfstate", state);
@@ -96,13 +101,16 @@ fn completion_does_not_wait_for_the_first_analysis() {
         .file_events(FileEvents::Manual)
         .hold(Hold::Plans)
         .start();
+    // Completion responds at once in a stack without state, in a module, and in a stack with state.
     for file in [STACK, MODULE, "s1/main.tf"] {
         editor.open(file);
-        assert_eq!(complete_tag_key(&mut editor, file), TAGS);
+        assert_eq!(complete_tag_key(&mut editor, file), [REALM_KEY, ID_KEY]);
     }
+
+    // Introduce a malformed realm, and request a hover without waiting for the response.
     let file = "s2/main.tf";
     editor.open(file);
-    editor.replace(file, QUEUE, &with_realm("a b"));
+    editor.replace(file, QUEUE_AND_LOCAL, &with_realm("a b"));
     let hover = editor.send_request("textDocument/hover", editor.params_at(file, "n$0ame"));
 
     // The full analysis gives better results, so the server waits for it briefly before using a
@@ -112,6 +120,7 @@ fn completion_does_not_wait_for_the_first_analysis() {
     editor.advance(Duration::from_millis(1));
     assert_eq!(editor.problems(file), ["2 error malformed-realm"]);
     assert_eq!(editor.diagnostics(file).version, Some(2));
+    // This brings the total to 999 ms.
     editor.advance(Duration::from_millis(949));
     assert!(!editor.is_answered(hover));
     editor.advance(Duration::from_millis(1));
@@ -121,7 +130,8 @@ fn completion_does_not_wait_for_the_first_analysis() {
 
 #[test]
 fn draft_hover_reflects_changes_on_disk_and_in_other_documents() {
-    let (example, other) = (workspace(16), "m/other.tf");
+    let example = workspace(16);
+    let other_file = "m/other.tf";
     let text = |value| {
         formatdoc! {r#"
             locals {{
@@ -129,26 +139,26 @@ fn draft_hover_reflects_changes_on_disk_and_in_other_documents() {
             }}
         "#}
     };
-    example.write(other, text("first"));
+    example.write(other_file, text("first"));
     let mut editor = start_and_pause_planning(&example);
     editor.replace(MODULE, r#""old""#, "local.other");
-    let value = |editor: &mut TestEditor| editor.hover_at(MODULE, "local.ot$0her").unwrap().0;
-    assert!(value(&mut editor).contains("first"));
-    example.write(other, text("second"));
-    editor.report_files(&[other]);
-    assert!(value(&mut editor).contains("second"));
-    editor.open_with(other, &text("unsaved"));
-    assert!(value(&mut editor).contains("unsaved"));
-    editor.close(other);
-    assert!(value(&mut editor).contains("second"));
+    let hover_text = |editor: &mut TestEditor| editor.hover_at(MODULE, "local.ot$0her").unwrap().0;
+    assert!(hover_text(&mut editor).contains("first"));
+    example.write(other_file, text("second"));
+    editor.report_files(&[other_file]);
+    assert!(hover_text(&mut editor).contains("second"));
+    editor.open_with(other_file, &text("unsaved"));
+    assert!(hover_text(&mut editor).contains("unsaved"));
+    editor.close(other_file);
+    assert!(hover_text(&mut editor).contains("second"));
 }
 
 #[test]
-fn completion_does_not_offer_the_half_typed_realm_from_before_the_keystroke() {
+fn realm_completion_does_not_offer_the_half_typed_value_itself() {
     let example = workspace(16);
     // A realm is only offered if a resource with an identity uses it, so add an ID tag too.
     let with_id =
-        |realm| with_realm(realm).replace("\" }", &format!("\", \"{}\" = \"id\" }}", TAGS[1]));
+        |realm| with_realm(realm).replace("\" }", &format!("\", \"{ID_KEY}\" = \"id\" }}"));
     example.write(MODULE, with_id("li"));
     example.write(
         "other/main.tf",
@@ -160,6 +170,7 @@ fn completion_does_not_offer_the_half_typed_realm_from_before_the_keystroke() {
             "#},
     );
     let mut editor = start_and_pause_planning(&example);
+    // The last full analysis still has `li` as a realm in use, but only `live` may be offered.
     editor.edit_at(MODULE, "\"li$0\"", "v");
     assert_eq!(labels(editor.complete_at(MODULE, "\"liv$0\"")), ["live"]);
 }
@@ -167,15 +178,21 @@ fn completion_does_not_offer_the_half_typed_realm_from_before_the_keystroke() {
 #[test]
 fn draft_reports_the_new_finding_and_shifts_existing_ones() {
     let example = workspace(16);
+    // Every stack that calls the module gives this queue the same identity, so it is a duplicate.
     let shared = formatdoc! {r#"
         resource "aws_sqs_queue" "shared" {{
-          tags = {{ "{}" = "one" }}
+          tags = {{ "{ID_KEY}" = "one" }}
         }}
-    "#, TAGS[1]};
-    example.write(MODULE, format!("{QUEUE}{shared}"));
+    "#};
+    example.write(MODULE, format!("{QUEUE_AND_LOCAL}{shared}"));
     let mut editor = start_and_pause_planning(&example);
     assert_eq!(editor.problems(MODULE), ["7 hint duplicate-identity"]);
-    editor.replace(MODULE, QUEUE, &format!("# é\n{}", with_realm("a b")));
+    // Add a malformed realm, and a comment that moves the duplicate down a line.
+    editor.replace(
+        MODULE,
+        QUEUE_AND_LOCAL,
+        &format!("# é\n{}", with_realm("a b")),
+    );
     assert_eq!(editor.diagnostics(MODULE).version, Some(2));
     assert_eq!(
         editor.problems(MODULE),
@@ -200,28 +217,29 @@ fn first_findings_load_only_the_state_of_open_stacks() {
         .hold(Hold::Plans)
         .hold(Hold::Git)
         .start();
+    // Let the wait for the full analysis expire, so that the server uses drafts.
     editor.advance(Duration::from_millis(50));
-    // The second column is the running total of state files loaded.
+    // The number is the running total of state files loaded: one for `s0`, and two each for `s1`
+    // and `s2`.
     for (file, states) in [(STACK, 1), ("s1/main.tf", 3), ("s2/main.tf", 5)] {
         editor.open(file);
-        editor.replace(file, QUEUE, &with_realm("a b"));
+        editor.replace(file, QUEUE_AND_LOCAL, &with_realm("a b"));
         assert_eq!(editor.problems(file), ["2 error malformed-realm"]);
         assert_eq!(editor.count_work("loaded states"), states);
     }
     editor.release(Hold::Plans);
+    // The full analysis loads all 32, including those that the drafts had loaded.
     assert_eq!(editor.count_work("loaded states"), 5 + 32);
     assert_eq!(editor.problems(STACK), ["2 error malformed-realm"]);
 }
 
 #[test]
-fn a_malformed_realm_in_a_module_does_not_wait_for_the_first_analysis() {
+fn malformed_realm_in_a_module_is_reported_before_the_first_analysis() {
     let example = workspace(300);
-    // This adds a second finding, which has to wait for the full analysis: another caller might
-    // pass the same map to a type that supports tags.
-    let route = format!(
-        "resource \"aws_route\" \"r\" {{ tags = {{ \"{}\" = \"a\" }} }}\n",
-        TAGS[0]
-    );
+    // `aws_route` doesn't support tags, which causes a second finding. That one has to wait for the
+    // full analysis, because another caller might pass the same map to a type that does.
+    let route =
+        format!("resource \"aws_route\" \"r\" {{ tags = {{ \"{REALM_KEY}\" = \"a\" }} }}\n");
     example.write(MODULE, with_realm("a b") + &route);
     let mut editor = TestEditor::builder(example.root())
         .hold(Hold::Plans)

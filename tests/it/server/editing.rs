@@ -1,5 +1,9 @@
-//! Tests in which an editor opens, edits and closes files in a copy of `tests/example`, and the
-//! helpers that those tests share.
+//! The helpers shared by the tests in which an editor opens, edits and closes files in a copy of
+//! `tests/example`.
+//!
+//! The example has two duplicates. `emulators/alice` and `emulators/bob` manage the same KMS alias,
+//! and `live/account` and `live/legacy` the same bucket. In addition, the realm tag of `bob` is
+//! malformed, and that of `alice` doesn't reach its autoscaling group.
 
 mod diagnostics;
 mod disk;
@@ -14,7 +18,8 @@ use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{EditorBuilder, FileEvents, TestEditor};
 use serde_json::{Value, json};
 
-/// The diagnostics of the unmodified example, in the format of `TestEditor::format_diagnostics`.
+/// The diagnostics of the unmodified example. Each file is followed by its diagnostics as `SEVERITY
+/// CODE RANGE`, and each diagnostic by its related locations. Ranges are zero-based.
 const EXAMPLE_DIAGNOSTICS: &str = "\
 emulators/alice/main.tf
   error duplicate-identity 5:0-5:30
@@ -41,10 +46,12 @@ live/legacy/main.tf
 const MAIN: &str = "emulators/alice/main.tf";
 /// The header of the resource in [`MAIN`] that is reported as a duplicate.
 const KMS_ALIAS: &str = r#"resource "aws_kms_alias" "app""#;
-/// A cursor inside [`KMS_ALIAS`].
+/// A cursor, marked by `$0`, inside [`KMS_ALIAS`].
 const IN_KMS_ALIAS: &str = r#"res$0ource "aws_kms_alias""#;
+/// The file with the autoscaling group, which the realm in `default_tags` doesn't reach.
 const WORKERS: &str = "emulators/alice/workers.tf";
 const LEGACY_STATE: &str = "live/legacy/terraform.tfstate";
+/// The bucket that two stacks manage.
 const UPLOADS: &str = "arn:aws:s3:::example-shop-uploads-eu-west-1";
 const IGNORE_COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
 
@@ -82,6 +89,8 @@ fn start(capabilities: Value) -> (Example, TestEditor) {
     (example, editor)
 }
 
+/// Starts an editor on a copy of the example, in which `file_events` selects whether the client or
+/// the server watches for changes on disk.
 fn start_watching(file_events: FileEvents) -> (Example, TestEditor) {
     let example = Example::copy();
     let editor = modern_editor(&example).file_events(file_events).start();
@@ -112,8 +121,8 @@ fn titles(actions: &[Value]) -> Vec<&str> {
     titles.collect()
 }
 
-/// Builds a state file with one AWS resource, from the JSON members that give its address and those
-/// that give its attributes.
+/// Builds a state file with one AWS resource. Both arguments are JSON members without the braces:
+/// `resource` is like `"type": "aws_vpc", "name": "v"`, and `attributes` like `"arn": "…"`.
 fn state(resource: &str, attributes: &str) -> String {
     let provider = r#""provider": "provider[\"registry.terraform.io/hashicorp/aws\"]""#;
     let instances = format!(r#""instances": [{{"attributes": {{{attributes}}}}}]"#);

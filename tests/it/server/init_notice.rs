@@ -1,11 +1,13 @@
-//! Tests that the server recommends running `init` when it finds backend configuration files.
+//! Tests that the language server recommends `gantrycd-ls init` when it finds a file for
+//! `-backend-config` that `gantrycd.hcl` doesn't list. Until it is listed, the stack's state can't
+//! be located.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::TestEditor;
 use indoc::indoc;
 
 #[test]
-fn the_server_recommends_init_if_it_finds_backend_files() {
+fn unlisted_backend_config_file_causes_a_notice_to_run_gantrycd_ls_init() {
     let workspace = Example::empty();
     workspace.write(
         "net/main.tf",

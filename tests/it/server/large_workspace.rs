@@ -1,5 +1,5 @@
-//! Tests that every stack gets its findings in a workspace so large that the server reads the
-//! modules of open files before the rest.
+//! In a large workspace, the language server reads the modules of open files before the rest. This
+//! tests that every stack still receives its findings, and that they are only published once.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{FileEvents, Hold, TestEditor};
@@ -10,7 +10,7 @@ const OPENED: &str = "s0/main.tf";
 #[test]
 fn every_stack_is_diagnosed_when_the_open_file_is_analyzed_first() {
     let example = Example::empty();
-    let tags = |id: &str, realm: &str| {
+    let stack_with_queue = |id: &str, realm: &str| {
         formatdoc! {r#"
             terraform {{
               backend "local" {{}}
@@ -20,21 +20,27 @@ fn every_stack_is_diagnosed_when_the_open_file_is_analyzed_first() {
             }}
         "#}
     };
-    // The opened stack has a malformed realm, and the other two are duplicates of each other.
-    example.write(OPENED, tags("own", "a b"));
+    // The opened stack's realm is malformed, because it contains a space. The other two stacks tag
+    // their queues with the same identity and realm, so they are duplicates.
+    example.write(OPENED, stack_with_queue("own", "a b"));
     for stack in [1, 2] {
-        example.write(&format!("s{stack}/main.tf"), tags("shared", "live"));
+        example.write(
+            &format!("s{stack}/main.tf"),
+            stack_with_queue("shared", "live"),
+        );
     }
     // Add enough files for the workspace to count as large.
     for file in 0..1000 {
         example.write(&format!("s1/part_{file}.tf"), "");
     }
+    // Pause the first analysis, so that the file is opened before it finishes.
     let mut editor = TestEditor::builder(example.root())
         .file_events(FileEvents::Manual)
         .hold(Hold::Plans)
         .start();
     editor.open(OPENED);
     editor.release(Hold::Plans);
+    // Each expected diagnostic is written as `LINE SEVERITY CODE`.
     for (file, problem) in [
         (OPENED, "5 error malformed-realm"),
         ("s1/main.tf", "4 error duplicate-identity"),

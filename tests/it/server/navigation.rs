@@ -1,6 +1,12 @@
 //! Tests for navigating between the stacks of `tests/example` with definitions, references,
-//! document links, code lenses and symbols. `$0` marks a position in a snippet of a file, and
-//! ranges such as `6:0-6:41` are zero-based, as in LSP.
+//! document links, the call hierarchy, code lenses, inlay hints and symbols.
+//!
+//! Most tests follow a certificate that `live/account` manages. In `live/web`, a data source
+//! *reads* it and a load balancer listener *uses* its ARN. The example also has a duplicate:
+//! `live/account` and `live/legacy` manage the same bucket.
+//!
+//! `$0` marks a position in a snippet of a file, and ranges such as `6:0-6:41` are zero-based, as
+//! in LSP.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{
@@ -10,7 +16,7 @@ use indoc::formatdoc;
 use serde_json::{Value, json};
 
 /// The number of files with diagnostics in the example.
-const FILES: usize = 6;
+const FILES_WITH_DIAGNOSTICS: usize = 6;
 
 /// The file with the data source that reads the certificate, and that block's header.
 const DATA: &str = "live/web/data.tf";
@@ -33,17 +39,24 @@ fn modern_capabilities() -> Value {
     })
 }
 
-/// Starts an editor on a copy of the example.
-fn start(capabilities: Value, settings: Value) -> (Example, TestEditor) {
+/// Starts an editor on a copy of the example, and consumes the refresh requests that follow the
+/// first analysis.
+fn start_with(capabilities: Value, settings: Value) -> (Example, TestEditor) {
     let example = Example::copy();
-    let refreshes = capabilities["workspace"].get("codeLens").is_some();
+    let supports_refresh = capabilities["workspace"].get("codeLens").is_some();
     let mut editor = TestEditor::builder(example.root())
         .capabilities(capabilities)
         .settings(settings)
         .start();
-    assert_eq!(editor.all_diagnostics().len(), FILES);
-    assert_eq!(count_refreshes(&mut editor), [usize::from(refreshes); 2]);
+    assert_eq!(editor.all_diagnostics().len(), FILES_WITH_DIAGNOSTICS);
+    let refreshes = if supports_refresh { [1, 1] } else { [0, 0] };
+    assert_eq!(count_refreshes(&mut editor), refreshes);
     (example, editor)
+}
+
+/// Starts an editor without optional capabilities or settings.
+fn start() -> (Example, TestEditor) {
+    start_with(json!({}), json!(null))
 }
 
 const LENSES: &str = "workspace/codeLens/refresh";
@@ -64,9 +77,9 @@ fn format_locations(example: &Example, locations: &Value) -> Vec<String> {
     locations.map(format_location).collect()
 }
 
-fn relative_path(example: &Example, uri_of: &Value) -> String {
+fn relative_path(example: &Example, file_uri: &Value) -> String {
     let root = uri(example.root());
-    let path = uri_of.as_str().unwrap().strip_prefix(&root);
+    let path = file_uri.as_str().unwrap().strip_prefix(&root);
     path.unwrap().trim_start_matches('/').to_owned()
 }
 
@@ -83,9 +96,9 @@ fn request_definition(editor: &mut TestEditor, file: &str, snippet: &str) -> Val
 
 #[test]
 fn the_definition_of_a_data_source_is_the_resource_in_another_stack() {
-    let (example, mut editor) = start(modern_capabilities(), json!(null));
+    let (example, mut editor) = start_with(modern_capabilities(), json!(null));
     editor.open(DATA);
-    let answer = request_definition(&mut editor, DATA, r#"data "aws_$0acm"#);
+    let response = request_definition(&mut editor, DATA, r#"data "aws_$0acm"#);
     let link = json!([{
         "originSelectionRange": editor.range_at(DATA, DATA_HEADER),
         "targetUri": uri(&example.path(OWNER)),
@@ -93,21 +106,21 @@ fn the_definition_of_a_data_source_is_the_resource_in_another_stack() {
         "targetRange": range([6, 0, 17, 1]),
         "targetSelectionRange": editor.range_at(OWNER, OWNER_HEADER),
     }]);
-    assert_eq!(answer, link);
-    let nowhere = request_definition(&mut editor, DATA, r#""wildcard" {$0"#);
-    assert_eq!(nowhere, json!(null));
+    assert_eq!(response, link);
+    let after_header = request_definition(&mut editor, DATA, r#""wildcard" {$0"#);
+    assert_eq!(after_header, json!(null));
     let unmanaged = request_definition(&mut editor, DATA, r#"dat$0a "aws_vpc""#);
     assert_eq!(unmanaged, json!(null), "no stack manages the network");
     editor.finish();
 }
 
 #[test]
-fn definitions_are_plain_locations_if_the_client_has_no_links() {
-    let (example, mut editor) = start(json!({}), json!(null));
+fn definitions_are_plain_locations_if_the_client_does_not_support_links() {
+    let (example, mut editor) = start();
     // This also works in a file that isn't open.
-    let answer = request_definition(&mut editor, DATA, DATA_HEADER);
+    let response = request_definition(&mut editor, DATA, DATA_HEADER);
     assert_eq!(
-        format_locations(&example, &answer),
+        format_locations(&example, &response),
         [format!("{OWNER} 6:0-6:41")]
     );
     editor.finish();
@@ -115,24 +128,28 @@ fn definitions_are_plain_locations_if_the_client_has_no_links() {
 
 #[test]
 fn references_list_data_sources_consumers_and_duplicates() {
-    let (example, mut editor) = start(json!({}), json!(null));
-    let mut ask = |file: &str, snippet: &str, declaration: bool| {
+    let (example, mut editor) = start();
+    let mut references = |file: &str, snippet: &str, include_declaration: bool| {
         let mut params = editor.params_at(file, snippet);
-        params["context"] = json!({ "includeDeclaration": declaration });
-        let answer = editor.request("textDocument/references", params);
-        format_locations(&example, &answer)
+        params["context"] = json!({ "includeDeclaration": include_declaration });
+        let response = editor.request("textDocument/references", params);
+        format_locations(&example, &response)
     };
     let reader = format!("{DATA} 1:0-1:37");
     let owner = format!("{OWNER} 6:0-6:41");
-    let user = "live/web/loadbalancer.tf 23:0-23:34";
-    assert_eq!(ask(OWNER, OWNER_HEADER, false), [&reader, user]);
-    assert_eq!(ask(OWNER, OWNER_HEADER, true), [&owner, &reader, user]);
+    let listener = "live/web/loadbalancer.tf 23:0-23:34";
+    assert_eq!(references(OWNER, OWNER_HEADER, false), [&reader, listener]);
+    assert_eq!(
+        references(OWNER, OWNER_HEADER, true),
+        [&owner, &reader, listener]
+    );
     let duplicate = "live/legacy/main.tf 3:0-3:43";
     assert_eq!(
-        ask("live/account/storage.tf", "res$0ource", false),
+        references("live/account/storage.tf", "res$0ource", false),
         [duplicate]
     );
-    let opted_out = ask("live/legacy/main.tf", "# g$0antrycd:", true);
+    // A resource with an ignore comment has no identity, and so no references.
+    let opted_out = references("live/legacy/main.tf", "# g$0antrycd:", true);
     assert_eq!(opted_out, [""; 0]);
     editor.finish();
 }
@@ -141,41 +158,46 @@ fn references_list_data_sources_consumers_and_duplicates() {
 /// ranges are spelled out to verify that they count UTF-16 code units.
 #[test]
 fn definitions_follow_unsaved_changes_in_both_stacks() {
-    let (example, mut editor) = start(modern_capabilities(), json!(null));
+    let (example, mut editor) = start_with(modern_capabilities(), json!(null));
     let text = example.read(OWNER).replace('\n', "\r\n");
     let header = r#"resource "aws_acm_certificate""#;
     let moved = text.replace(header, &format!("/* 🌍é */ {header}"));
     editor.open_with(OWNER, &format!("\u{feff}# é\r\n{moved}"));
     editor.open(DATA);
     editor.edit_at(DATA, "$0data ", "/* 🌍 */ ");
-    let answer = request_definition(&mut editor, DATA, DATA_HEADER);
+    let response = request_definition(&mut editor, DATA, DATA_HEADER);
     let link = json!([{
         "originSelectionRange": range([1, 9, 1, 46]),
         "targetUri": uri(&example.path(OWNER)),
         "targetRange": range([7, 10, 18, 1]),
         "targetSelectionRange": range([7, 10, 7, 51]),
     }]);
-    assert_eq!(answer, link);
+    assert_eq!(response, link);
 
     // An unsaved ignore comment in either stack removes the dependency.
     editor.edit_at(DATA, "$0/* 🌍", IGNORE_COMMENT);
-    let answer = request_definition(&mut editor, DATA, DATA_HEADER);
-    assert_eq!(answer, json!(null));
+    let response = request_definition(&mut editor, DATA, DATA_HEADER);
+    assert_eq!(response, json!(null));
     editor.replace(DATA, IGNORE_COMMENT, "");
     editor.edit_at(OWNER, "$0/* 🌍", IGNORE_COMMENT);
-    let answer = request_definition(&mut editor, DATA, DATA_HEADER);
-    assert_eq!(answer, json!(null));
+    let response = request_definition(&mut editor, DATA, DATA_HEADER);
+    assert_eq!(response, json!(null));
     editor.replace(OWNER, IGNORE_COMMENT, "");
-    let answer = request_definition(&mut editor, DATA, DATA_HEADER);
-    assert_eq!(answer, link);
-    assert_eq!(count_refreshes(&mut editor), [4, 4], "one for each pause");
+    let response = request_definition(&mut editor, DATA, DATA_HEADER);
+    assert_eq!(response, link);
+    assert_eq!(
+        count_refreshes(&mut editor),
+        [4, 4],
+        "one for each ignore comment that was added or removed"
+    );
     editor.close(OWNER);
     editor.finish();
 }
 
 #[test]
-fn an_arn_in_a_file_links_to_the_resource() {
-    let (example, mut editor) = start(json!({}), json!(null));
+fn arn_in_a_comment_links_to_the_resource_that_manages_it() {
+    let (example, mut editor) = start();
+    // Only the first ARN becomes a link. With `/x` appended, the second names something else.
     let text = formatdoc! {r#"
         # é {CERTIFICATE}.
         locals {{
@@ -193,9 +215,9 @@ fn an_arn_in_a_file_links_to_the_resource() {
         "tooltip": "Managed by `aws_acm_certificate.wildcard` in stack `live/account`",
     }]);
     assert_eq!(links, link);
-    let answer = request_definition(&mut editor, "live/web/notes.tf", "arn:a$0ws");
+    let response = request_definition(&mut editor, "live/web/notes.tf", "arn:a$0ws");
     assert_eq!(
-        format_locations(&example, &answer),
+        format_locations(&example, &response),
         [format!("{OWNER} 6:0-6:41")]
     );
     editor.finish();
@@ -206,19 +228,20 @@ fn an_arn_in_a_file_links_to_the_resource() {
 
 #[test]
 fn the_call_hierarchy_shows_which_stacks_read_each_other() {
-    let (example, mut editor) = start(json!({}), json!(null));
-    let prepared = |editor: &mut TestEditor, file: &str, snippet: &str| {
+    let (example, mut editor) = start();
+    let prepare = |editor: &mut TestEditor, file: &str, snippet: &str| {
         let position = editor.params_at(file, snippet);
         let items = editor.request("textDocument/prepareCallHierarchy", position);
         items.as_array().cloned().unwrap_or_default()
     };
-    let item = &prepared(&mut editor, OWNER, OWNER_HEADER)[0];
+    let item = &prepare(&mut editor, OWNER, OWNER_HEADER)[0];
     assert_eq!(item["name"], "live/account");
-    assert_eq!(item["kind"], 2, "a module");
+    assert_eq!(item["kind"], 2, "LSP's `SymbolKind` for a module");
     assert_eq!(item["selectionRange"], editor.range_at(OWNER, OWNER_HEADER));
     let incoming = editor.request("callHierarchy/incomingCalls", json!({ "item": item }));
-    // Formats each call as the other stack's name and file, then the ranges of the data sources.
-    let calls = |calls: &Value, other: &str| -> Vec<String> {
+    // A stack "calls" another if its data sources read that stack's objects. This formats each call
+    // as the name and file of the stack at the `other` end, then the ranges of the data sources.
+    let format_calls = |calls: &Value, other: &str| -> Vec<String> {
         let call = |it: &Value| {
             let spans = it["fromRanges"]
                 .as_array()
@@ -234,7 +257,7 @@ fn the_call_hierarchy_shows_which_stacks_read_each_other() {
         calls.as_array().unwrap().iter().map(call).collect()
     };
     assert_eq!(
-        calls(&incoming, "from"),
+        format_calls(&incoming, "from"),
         [
             "live/web live/web/artifacts.tf 0:0-0:28",
             "live/web live/web/data.tf 1:0-1:37 7:0-7:32",
@@ -245,17 +268,17 @@ fn the_call_hierarchy_shows_which_stacks_read_each_other() {
     let item = json!({ "item": incoming[1]["from"] });
     let outgoing = editor.request("callHierarchy/outgoingCalls", item);
     assert_eq!(
-        calls(&outgoing, "to"),
+        format_calls(&outgoing, "to"),
         ["live/account live/account/dns.tf 1:0-1:37 7:0-7:32"]
     );
     assert_eq!(
-        prepared(&mut editor, OWNER, "$0  validation_method"),
+        prepare(&mut editor, OWNER, "$0  validation_method"),
         [json!(null); 0],
         "not on a block header"
     );
 
     // A stack that no longer exists has no calls.
-    let mut gone = prepared(&mut editor, OWNER, OWNER_HEADER).remove(0);
+    let mut gone = prepare(&mut editor, OWNER, OWNER_HEADER).remove(0);
     gone["data"]["stack"] = json!("live/gone");
     let calls = editor.request("callHierarchy/incomingCalls", json!({ "item": gone }));
     assert_eq!(calls, json!(null));
@@ -270,6 +293,7 @@ fn lenses(editor: &mut TestEditor, example: &Example, file: &str) -> Vec<String>
     let lenses = editor.request("textDocument/codeLens", editor.document_params(file));
     let lenses = lenses.as_array().cloned().unwrap_or_default();
     let lenses = lenses.into_iter().map(|lens| {
+        // The command is only filled in when the lens is resolved.
         assert_eq!(lens.get("command"), None);
         let position = format_range(&lens["range"]);
         let start = lens["range"]["start"].clone();
@@ -289,7 +313,7 @@ fn lenses(editor: &mut TestEditor, example: &Example, file: &str) -> Vec<String>
 
 #[test]
 fn lenses_show_readers_duplicates_and_owners() {
-    let (example, mut editor) = start(json!({}), json!(null));
+    let (example, mut editor) = start();
     assert_eq!(
         lenses(&mut editor, &example, OWNER),
         [
@@ -320,8 +344,8 @@ fn lenses_show_readers_duplicates_and_owners() {
 }
 
 #[test]
-fn a_lens_is_refused_after_the_text_changed() {
-    let (_example, mut editor) = start(json!({}), json!(null));
+fn resolving_a_code_lens_fails_after_the_document_has_changed() {
+    let (_example, mut editor) = start();
     editor.open(OWNER);
     let all = editor.request("textDocument/codeLens", editor.document_params(OWNER));
     editor.prepend(OWNER, "\n");
@@ -331,6 +355,7 @@ fn a_lens_is_refused_after_the_text_changed() {
             .unwrap_err()["code"],
         error_code::CONTENT_MODIFIED
     );
+    // A lens whose `data` the server didn't produce is refused in the same way.
     let broken = json!({ "range": range([0, 0, 0, 1]), "data": { "uri": 7 } });
     assert_eq!(
         editor.try_request("codeLens/resolve", broken).unwrap_err()["code"],
@@ -354,8 +379,8 @@ fn hints(editor: &mut TestEditor, file: &str) -> Vec<String> {
 }
 
 #[test]
-fn inlay_hints_are_off_by_default() {
-    let (_example, mut editor) = start(json!({}), json!(null));
+fn inlay_hints_appear_only_once_they_are_enabled() {
+    let (_example, mut editor) = start();
     assert_eq!(hints(&mut editor, DATA), [""; 0]);
     editor.configure(json!({ "gantrycd": { "inlayHints": { "enable": true } } }));
     assert_eq!(
@@ -372,6 +397,8 @@ fn inlay_hints_are_off_by_default() {
 #[test]
 fn breaking_change_replaces_the_usual_code_lens_of_its_block() {
     let (example, file) = (Example::copy(), "live/web/security.tf");
+    // Changing the description of a security group forces its replacement, which breaks another
+    // stack that depends on it.
     let text = example.read(file);
     example.write(
         file,
@@ -394,11 +421,12 @@ fn breaking_change_replaces_the_usual_code_lens_of_its_block() {
 
 #[test]
 fn lenses_can_be_turned_off() {
-    let (example, mut editor) = start(
+    let (example, mut editor) = start_with(
         modern_capabilities(),
         json!({ "codeLens": { "enable": false } }),
     );
     assert_eq!(lenses(&mut editor, &example, OWNER), [""; 0]);
+    // The default settings turn them back on.
     editor.configure(json!({ "gantrycd": {} }));
     assert_eq!(count_refreshes(&mut editor), [1, 1]);
     assert_eq!(lenses(&mut editor, &example, OWNER).len(), 2);
@@ -407,16 +435,18 @@ fn lenses_can_be_turned_off() {
 
 #[test]
 fn lenses_are_refreshed_once_typing_pauses_after_a_dependency_changes() {
-    let (example, mut editor) = start(
+    let (example, mut editor) = start_with(
         modern_capabilities(),
         json!({ "inlayHints": { "enable": true } }),
     );
     editor.open(DATA);
+    // Simulate continued typing, by keeping the debounce delay from ending.
     editor.hold(Hold::Pauses);
     editor.edit_at(DATA, "$0data ", IGNORE_COMMENT);
     assert_eq!(count_refreshes(&mut editor), [0, 0]);
     editor.release(Hold::Pauses);
     assert_eq!(count_refreshes(&mut editor), [1, 1]);
+    // The data source is ignored now, so the certificate is only used, and no longer read.
     assert!(lenses(&mut editor, &example, OWNER)[1].contains(": used by live/web"));
     editor.finish();
 }
@@ -442,7 +472,7 @@ fn symbols(editor: &mut TestEditor, example: &Example, query: &str) -> Vec<Strin
 
 #[test]
 fn symbol_search_finds_resources_by_arn_id_and_address() {
-    let (example, mut editor) = start(json!({}), json!(null));
+    let (example, mut editor) = start();
     let owner =
         format!("5 aws_acm_certificate.wildcard | live/account: {CERTIFICATE} | {OWNER} 6:0-6:41");
     let reader = format!(
@@ -452,6 +482,7 @@ fn symbol_search_finds_resources_by_arn_id_and_address() {
         symbols(&mut editor, &example, CERTIFICATE),
         [&*owner, &*reader]
     );
+    // Part of an ID matches too, in any letter case.
     assert_eq!(symbols(&mut editor, &example, "06298432-E806"), [&*owner]);
     let by_address = symbols(
         &mut editor,
@@ -495,8 +526,9 @@ fn symbol_search_covers_all_folders() {
 }
 
 #[test]
-fn a_symbol_search_can_be_cancelled() {
+fn cancelling_a_symbol_search_does_not_affect_later_searches() {
     let example = Example::copy();
+    // Pause the first analysis, so that the search stays pending.
     let mut editor = TestEditor::builder(example.root())
         .hold(Hold::Plans)
         .start();

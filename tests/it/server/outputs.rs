@@ -1,5 +1,8 @@
 //! Tests the findings, code lenses, references, completion and fixes for outputs that other stacks
 //! read.
+//!
+//! `$0` marks a position in a snippet of a file, and two of them mark a range. `editor.problems`
+//! returns `LINE SEVERITY CODE`.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::TestEditor;
@@ -12,7 +15,7 @@ const OUTPUTS: &str = "net/outputs.tf";
 const READER: &str = "app/main.tf";
 
 /// Configuration that makes the outputs of stack `net` available as `local.net`.
-const SOURCE: &str = indoc! {r#"
+const REMOTE_STATE: &str = indoc! {r#"
     terraform {
       backend "local" {}
     }
@@ -42,9 +45,9 @@ fn workspace() -> Example {
             output "vpc" { value = 1 }
         "#},
     );
-    example.write("app/source.tf", SOURCE);
+    example.write("app/source.tf", REMOTE_STATE);
     example.write(READER, "locals { a = local.net.vpc }\n");
-    example.write("web/source.tf", SOURCE);
+    example.write("web/source.tf", REMOTE_STATE);
     example.write("web/main.tf", "locals { a = try(local.net[\"vpc\"], 1) }\n");
     example
 }
@@ -61,10 +64,11 @@ fn output_lens_and_references_lead_to_the_stacks_that_read_it() {
     ]);
     let document = editor.document_params(OUTPUTS);
     let lenses = editor.request("textDocument/codeLens", document);
-    assert_eq!(lenses.as_array().unwrap().len(), 1);
+    assert_eq!(lenses.as_array().unwrap().len(), 1, "`unread` has no lens");
     let lens = editor.request("codeLens/resolve", lenses[0].clone());
     assert_eq!(lens["range"], editor.range_at(OUTPUTS, r#"output "vpc""#));
     assert_eq!(lens["command"]["title"], "read by 2 stacks");
+    // The last argument lists the locations to show.
     assert_eq!(lens["command"]["arguments"][2], reads);
     for file in [OUTPUTS, READER] {
         let mut params = editor.params_at(file, "v$0pc");
@@ -85,8 +89,10 @@ fn output_names_of_the_upstream_stack_are_completed() {
         (r#"lookup(local.net, "$0", 1)"#, true),
         ("\"a-${local.net.$0}\"", true),
         ("[for net in [local.net] : net.$0]", true),
+        // Completion also works in unfinished expressions.
         ("upper(local.net.$0", true),
         ("[\"a-${local.net.$0", true),
+        // The cursor is too deep, not deep enough, or in a comment.
         ("local.net.vpc.$0", false),
         ("local.$0", false),
         ("1 # local.net.$0", false),
@@ -102,11 +108,13 @@ fn output_names_of_the_upstream_stack_are_completed() {
         editor.close(READER);
         let items = found["items"].as_array().into_iter().flatten();
         let labels: Vec<_> = items.map(|item| &item["label"]).collect();
-        assert_eq!(
-            labels,
-            ["unread", "vpc"].repeat(is_completed.into()),
-            "{value}"
-        );
+        let expected: &[&str] = if is_completed {
+            &["unread", "vpc"]
+        } else {
+            &[]
+        };
+        assert_eq!(labels, expected, "{value}");
+        // A completion includes the output's description.
         assert_eq!(found.to_string().contains("Spare."), is_completed);
     }
 }
@@ -118,7 +126,9 @@ fn expect_diagnostics<const COUNT: usize>(editor: &mut TestEditor, file: &str) -
 }
 
 #[test]
-fn a_renamed_output_is_marked_in_its_file_and_a_fix_updates_the_readers() {
+fn renamed_output_is_reported_with_a_fix_that_updates_its_readers() {
+    // With state, the server knows that the next apply removes the output. Without it, the server
+    // only sees that the output is missing from the configuration.
     for (has_state, code) in [(true, "breaks-reader"), (false, "missing-output")] {
         let example = workspace();
         if has_state {
@@ -131,7 +141,7 @@ fn a_renamed_output_is_marked_in_its_file_and_a_fix_updates_the_readers() {
         editor.replace(OUTPUTS, "vpc", "network");
         let [found] = expect_diagnostics(&mut editor, OUTPUTS);
         assert_eq!(found["code"], code);
-        assert_eq!(found["range"]["start"]["line"], 1);
+        assert_eq!(found["range"]["start"]["line"], 1, "the renamed output");
         assert!(
             found["message"]
                 .as_str()
@@ -152,8 +162,10 @@ fn a_renamed_output_is_marked_in_its_file_and_a_fix_updates_the_readers() {
             editor.uri("web/main.tf"): [{ "range": in_web, "newText": "network" }],
         });
         assert_eq!(fix["edit"]["changes"], edits);
+        // Update the only reader that needs the output, which resolves the finding and its fixes.
         editor.open_with(READER, "locals { a = local.net.network }\n");
-        // Without state, the server can't know that the new output hasn't been applied yet.
+        // A note says to apply `net` first, but only if state shows that `network` doesn't exist
+        // yet.
         let note = has_state.then_some("1 information apply-order");
         assert_eq!(editor.problems(READER), note.as_slice());
         assert!(
@@ -194,8 +206,11 @@ fn a_renamed_output_of_a_shared_module_has_one_diagnostic_and_one_fix() {
     let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
     let title = "The next applies in 2 stacks remove the output `vpc` that stacks `dev/app` and \
                  `prod/app` need";
-    assert_eq!((lines[0], lines.len()), (title, 3));
+    assert_eq!(lines[0], title);
+    assert_eq!(lines.len(), 3, "the message stays short");
 
+    // Apart from the generic actions that fetch state or suppress the finding, there is a single
+    // fix, which edits both `app` units.
     let mut fixes = editor.code_actions_at(OUTPUTS, "n$0etwork");
     assert_eq!(fixes.pop().unwrap()["title"], "Fetch state");
     fixes.retain(|fix| {
@@ -213,7 +228,8 @@ fn a_renamed_output_of_a_shared_module_has_one_diagnostic_and_one_fix() {
 }
 
 #[test]
-fn check_reports_the_output_of_a_shared_module_once_and_json_keeps_each_finding() {
+fn missing_output_of_a_shared_module_is_printed_once_but_listed_per_unit_in_json() {
+    // Both `app` units read `subnet`, which the module doesn't have.
     let example = units_with_one_module("subnet");
     let text = cli::run(example.root(), &["check"]).out;
     assert_eq!(text.matches("[missing-output]").count(), 1, "{text}");
@@ -224,7 +240,7 @@ fn check_reports_the_output_of_a_shared_module_once_and_json_keeps_each_finding(
 }
 
 #[test]
-fn a_file_has_one_diagnostic_for_each_missing_output() {
+fn repeated_reads_of_a_missing_output_share_one_diagnostic() {
     let example = workspace();
     example.write(
         READER,
@@ -241,18 +257,20 @@ fn a_file_has_one_diagnostic_for_each_missing_output() {
         .capabilities(json!({ "textDocument": diagnostics }))
         .start();
     editor.open(READER);
-    let [first, second] = expect_diagnostics(&mut editor, READER);
-    let further = &first["relatedInformation"][0]["location"];
+    // Neither `unred` nor `zone` exists. The second read of `unred` becomes a related location.
+    let [unred, zone] = expect_diagnostics(&mut editor, READER);
+    let second_read = &unred["relatedInformation"][0]["location"];
     assert_eq!(
-        further["range"],
+        second_read["range"],
         editor.range_at(READER, "b = local.net.$0unred$0")
     );
-    assert_eq!(second["range"], editor.range_at(READER, "zone"));
+    assert_eq!(zone["range"], editor.range_at(READER, "zone"));
 }
 
 #[test]
-fn diagnostic_for_a_conditionally_read_output_states_its_assumption() {
+fn removing_a_conditionally_read_output_is_reported_with_a_caveat() {
     let example = workspace();
+    // The next apply removes `old`, which `app` only reads if an unknown variable is true.
     let state = json!({ "version": 4, "lineage": "l", "outputs": { "old": {} }, "resources": [] });
     example.write("net/terraform.tfstate", state.to_string());
     example.write(
@@ -265,14 +283,9 @@ fn diagnostic_for_a_conditionally_read_output_states_its_assumption() {
     let mut editor = TestEditor::start(example.root());
     let [found] = expect_diagnostics(&mut editor, "net/main.tf");
     let lines = Vec::from_iter(found["message"].as_str().unwrap().lines());
-    let uncertainty = "this assumes that stack `app` still needs it";
-    assert!(
-        lines.len() == 3 && lines[1].ends_with(uncertainty),
-        "{lines:?}"
-    );
+    let caveat = "this assumes that stack `app` still needs it";
+    assert!(lines.len() == 3 && lines[1].ends_with(caveat), "{lines:?}");
+    // The editor shows only the caveat, while `check` goes on to give the reason.
     let explained = crate::cli::run(example.root(), &["check"]).out;
-    assert!(
-        explained.contains(&format!("{uncertainty}: ")),
-        "{explained}"
-    );
+    assert!(explained.contains(&format!("{caveat}: ")), "{explained}");
 }

@@ -1,6 +1,10 @@
 //! Tests which copy of a remote module is analyzed: the one that `refresh --modules` downloaded, or
 //! one that OpenTofu or Terragrunt installed. Damaged copies aren't used, and if there are two, the
 //! newer one wins.
+//!
+//! `fixture.publish(NAME, TAG, FILES)` commits to the branch `main` of a local stand-in for
+//! `github.com/acme/NAME`, and `fixture.refresh` runs `refresh --modules` and asserts its summary.
+//! `BUCKET` is a module that creates a bucket named after its `name` variable.
 
 use std::fs;
 use std::path::PathBuf;
@@ -16,18 +20,19 @@ use super::{BUCKET, Fixture, state};
 /// The finding when stack `a` would destroy the bucket that another stack reads.
 const BREAKS_READER: [&str; 1] = ["a/main.tf breaks-reader"];
 
-/// Creates the stack `a`, whose state has the bucket `extra` that another stack reads. Its
-/// configuration calls the module at `revision`, and names the bucket `name`.
-fn fixture_with_reader(revision: &str, name: &str) -> Fixture {
+/// Creates the stack `a`, whose state has the bucket `extra` that another stack reads. `a` calls
+/// the module at the Git ref `revision`. Any `bucket_name` but `extra` would destroy that bucket.
+fn fixture_with_reader(revision: &str, bucket_name: &str) -> Fixture {
     let fixture = Fixture::with_opentofu();
     fixture.publish("m", "v1", &[("main.tf", BUCKET), ("empty/.gitkeep", "")]);
     let source = format!("github.com/acme/m?ref={revision}");
-    fixture.stack("a", &source, &format!(r#"name = "{name}""#));
+    fixture.stack("a", &source, &format!(r#"name = "{bucket_name}""#));
     fixture.reader();
     import_state(&fixture, 1);
     fixture
 }
 
+/// Caches state for `a` with this serial, in which the module has created the bucket `extra`.
 fn import_state(fixture: &Fixture, serial: u64) {
     let state = state(&[("module.m", "extra")]);
     let state = state.replace("\"serial\":1", &format!("\"serial\":{serial}"));
@@ -55,8 +60,11 @@ fn branch_download_becomes_outdated_only_when_the_state_serial_changes() {
     let fixture = fixture_with_reader("main", "renamed");
     fixture.refresh("1 module package downloaded");
     wait_for_next_second();
+    // Caching the same serial again means that nothing was applied, so the download is still used.
     import_state(&fixture, 1);
     assert_eq!(fixture.findings(), BREAKS_READER);
+    // A new serial may come from applying a newer commit of the branch, so the download is no
+    // longer trusted.
     import_state(&fixture, 2);
     assert_eq!(fixture.unchecked_stacks("module-not-installed"), ["a"]);
 }
@@ -64,13 +72,16 @@ fn branch_download_becomes_outdated_only_when_the_state_serial_changes() {
 #[test]
 #[ignore = "needs OpenTofu"]
 fn damaged_download_is_replaced_or_dropped_if_it_cannot_be_downloaded_again() {
+    // A tag and a branch behave the same way here.
     for revision in ["v1", "main"] {
         let fixture = fixture_with_reader(revision, "extra");
         fixture.refresh("1 module package downloaded");
+        // A file that was edited is restored by the next download.
         fs::write(stored_file(&fixture), "variable \"name\" {}\n").unwrap();
         fixture.refresh("1 module package downloaded");
         assert_eq!(fs::read_to_string(stored_file(&fixture)).unwrap(), BUCKET);
 
+        // Damage the download again, this time with the repository gone.
         fs::rename(
             stored_file(&fixture),
             stored_file(&fixture).with_file_name("x.tf"),
@@ -97,6 +108,7 @@ fn modules_downloaded_by_earlier_releases_are_still_reused() {
 #[ignore = "needs OpenTofu"]
 fn newer_of_the_installed_and_downloaded_module_is_analyzed() {
     let fixture = fixture_with_reader("main", "extra");
+    // `v1` and `v3` declare the bucket and `v2` doesn't, so the findings show which copy is used.
     let install = || fixture.shell(&fixture.workspace.path("a"), "tofu get -update");
     install();
     assert_eq!(fixture.findings(), [""; 0]);
@@ -113,22 +125,27 @@ fn newer_of_the_installed_and_downloaded_module_is_analyzed() {
 fn newer_of_the_terragrunt_cache_and_downloaded_module_is_analyzed() {
     let fixture = Fixture::with_opentofu();
     let files = &fixture.workspace;
+    // The download lacks the bucket in the state, so analyzing it causes a finding.
     fixture.publish("m", "v1", &[("main.tf", "variable \"name\" {}\n")]);
     super::units::write_unit(&fixture, "a", "github.com/acme/m");
     fixture.reader();
     files.write("a/terraform.tfstate", state(&[("", "extra")]));
     fixture.refresh("1 module package downloaded");
-    let download = "a/.terragrunt-cache/unit/source";
+    // Terragrunt's copy is newer and declares the bucket, so there is no finding.
+    let terragrunt_copy = "a/.terragrunt-cache/unit/source";
     files.write(
-        &format!("{download}/main.tf"),
+        &format!("{terragrunt_copy}/main.tf"),
         BUCKET.replace("var.name", "\"extra\""),
     );
     // Terragrunt records a hash of the source's query string, which is empty here.
-    let version = format!("{download}/.terragrunt-source-version");
-    files.write(&version, "2jmj7l5rSw0yVb_vlWAYkK_YBwk");
+    let version_path = format!("{terragrunt_copy}/.terragrunt-source-version");
+    files.write(&version_path, "2jmj7l5rSw0yVb_vlWAYkK_YBwk");
     assert_eq!(fixture.findings(), [""; 0]);
-    let version = fs::File::options().write(true).open(files.path(&version));
+    // Backdate Terragrunt's copy, which makes the download the newer one.
+    let version_file = fs::File::options()
+        .write(true)
+        .open(files.path(&version_path));
     let earlier = UNIX_EPOCH + Duration::from_secs(1_000_000_000);
-    version.unwrap().set_modified(earlier).unwrap();
+    version_file.unwrap().set_modified(earlier).unwrap();
     assert_eq!(fixture.findings(), ["a/terragrunt.hcl breaks-reader"]);
 }

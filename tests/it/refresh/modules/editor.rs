@@ -7,8 +7,8 @@ use serde_json::json;
 use super::{BUCKET, Fixture};
 use crate::refresh::editor_steps::{FIRST_POLL_DELAY, assert_no_message, take_message};
 
-/// Starts a language server for two stacks that create the same bucket through a remote module,
-/// which hasn't been downloaded yet.
+/// Starts a language server for two stacks that create the same bucket through a remote module. The
+/// module hasn't been downloaded yet, so the duplicate isn't reported.
 fn start(file_events: FileEvents) -> (Fixture, TestEditor) {
     let fixture = Fixture::with_opentofu();
     fixture.publish("m", "v1", &[("main.tf", BUCKET)]);
@@ -21,6 +21,7 @@ fn start(file_events: FileEvents) -> (Fixture, TestEditor) {
         .start();
     editor.open("a/main.tf");
     editor.advance(FIRST_POLL_DELAY);
+    // Consume the startup message about missing state, so that tests only see later messages.
     assert!(take_message(&mut editor).starts_with("gantrycd needs state: use quick fix"));
     assert!(!has_duplicate(&mut editor));
     (fixture, editor)
@@ -39,6 +40,7 @@ fn has_duplicate(editor: &mut TestEditor) -> bool {
 fn refresh_command_in_the_editor_downloads_modules() {
     let (_fixture, mut editor) = start(FileEvents::Manual);
     let result = editor.execute("gantrycd.refresh", json!([])).unwrap();
+    // The command also fetches state, but neither backend has any.
     let summary = "0 of 2 stacks refreshed, 2 without state yet; 1 module package downloaded";
     assert_eq!(result["summary"], summary);
     assert_eq!(result["modules"], json!({ "downloaded": 1, "failed": [] }));
@@ -51,6 +53,7 @@ fn refresh_command_in_the_editor_downloads_modules() {
 #[ignore = "needs OpenTofu"]
 fn language_server_notices_modules_downloaded_by_another_process() {
     let (fixture, mut editor) = start(FileEvents::RealWatcher);
+    // Run `gantrycd-ls refresh --modules` outside the editor.
     fixture.refresh("1 module package downloaded");
     editor.wait_until("both stacks have the duplicate", has_duplicate);
     assert_no_message(&mut editor);

@@ -29,7 +29,7 @@ impl PackageHost {
         let downloads = server.downloads.clone();
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
-                answer(&stream, &directory, &downloads);
+                respond(&stream, &directory, &downloads);
             }
         });
         server
@@ -37,7 +37,7 @@ impl PackageHost {
 
     /// Returns a CLI configuration that makes this server the default registry of Terraform and
     /// OpenTofu.
-    pub fn tool_settings(&self) -> String {
+    pub fn cli_config(&self) -> String {
         let services = format!(
             r#"services = {{ "modules.v1" = "http://{}/v1/" }}"#,
             self.host
@@ -55,22 +55,29 @@ impl PackageHost {
     }
 }
 
-/// Answers one request, either for the module registry protocol or for a file.
-fn answer(mut stream: &TcpStream, directory: &Path, downloads: &Mutex<Vec<String>>) -> Option<()> {
+/// Responds to one request, either for the module registry protocol or for a file. Returns `None`
+/// if the request is malformed or I/O fails.
+fn respond(mut stream: &TcpStream, directory: &Path, downloads: &Mutex<Vec<String>>) -> Option<()> {
     let (mut reader, mut head) = (BufReader::new(stream), String::new());
+    // Read the request line and headers, up to the blank line that ends them.
     while reader.read_line(&mut head).ok()? > "\r\n".len() {}
+    // A `HEAD` request receives no body, and isn't logged as a download.
+    let is_get = head.starts_with("GET");
+    // The request line has the form `GET /PATH?QUERY HTTP/1.1`.
     let path = head.split([' ', '?']).nth(1)?;
     let (mut status, mut header, mut body) = (200, String::new(), Vec::new());
     match Vec::from_iter(path.split('/').skip(1))[..] {
+        // The registry lists one version for each archive of the module.
         ["v1", "acme", name, "aws", "versions"] => {
             let versions = fs::read_dir(directory).ok()?.flatten().filter_map(|file| {
                 let file = file.file_name().into_string().ok()?;
                 let version = file.strip_prefix(name)?.strip_prefix('-')?;
                 Some(json!({ "version": version.strip_suffix(".tgz")? }))
             });
-            let answer = json!({ "modules": [{ "versions": Vec::from_iter(versions) }] });
-            body = answer.to_string().into();
+            let listing = json!({ "modules": [{ "versions": Vec::from_iter(versions) }] });
+            body = listing.to_string().into();
         }
+        // The registry doesn't serve a module itself, but names its location in a header.
         ["v1", "acme", name, "aws", version, "download"] => {
             let host = stream.local_addr().ok()?;
             status = 204;
@@ -78,18 +85,17 @@ fn answer(mut stream: &TcpStream, directory: &Path, downloads: &Mutex<Vec<String
         }
         [file] if directory.join(file).is_file() => {
             body = fs::read(directory.join(file)).ok()?;
-            downloads
-                .lock()
-                .extend(head.starts_with("GET").then(|| file.to_owned()));
+            if is_get {
+                downloads.lock().push(file.to_owned());
+            }
         }
         _ => status = 404,
     }
     let length = body.len();
+    // Clients ignore the reason phrase, so it is always `X`.
     let response = format!(
         "HTTP/1.1 {status} X\r\n{header}Content-Length: {length}\r\nConnection: close\r\n\r\n"
     );
     stream.write_all(response.as_bytes()).ok()?;
-    stream
-        .write_all(if head.starts_with("GET") { &body } else { &[] })
-        .ok()
+    stream.write_all(if is_get { &body } else { &[] }).ok()
 }

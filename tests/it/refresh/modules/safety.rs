@@ -1,5 +1,9 @@
 //! Tests that credentials in a module source are neither stored nor printed, and that symlinks and
 //! paths in a downloaded package can't escape the module store, `.gantrycd/modules`.
+//!
+//! `fixture.publish(NAME, TAG, FILES)` commits to the branch `main` of a local stand-in for
+//! `github.com/acme/NAME`, whose files are in `git/NAME.git`. `fixture.run` panics if the output
+//! contains `SECRET`, and `scan_for_secrets` panics if a file does.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -20,12 +24,14 @@ fn credentials_in_a_module_source_are_never_stored_or_printed() {
         fixture.archive("m", &[("main.tf", BUCKET)]);
         fixture.outside.write("local/main.tf", BUCKET);
         fixture.outside.write("local/.env", SECRET);
-        let (login, host) = (format!("me:{SECRET}@"), &fixture.server.host);
+        let (credentials, host) = (format!("me:{SECRET}@"), &fixture.package_host.host);
+        // The sources named `gone` don't exist, so that error messages are tested too. The last
+        // source is a directory with the secret in its `.env` file.
         let sources = [
-            format!("git::https://{login}github.com/acme/m.git?ref=v1"),
-            format!("git::https://{login}github.com/acme/gone.git"),
-            format!("http://{login}{host}/m.tgz//top?signature={SECRET}"),
-            format!("http://{login}{host}/gone.tgz?code={SECRET}"),
+            format!("git::https://{credentials}github.com/acme/m.git?ref=v1"),
+            format!("git::https://{credentials}github.com/acme/gone.git"),
+            format!("http://{credentials}{host}/m.tgz//top?signature={SECRET}"),
+            format!("http://{credentials}{host}/gone.tgz?code={SECRET}"),
             format!("file://{}", fixture.outside.path("local").display()),
         ];
         for (name, source) in ["a", "b", "c", "d", "e"].into_iter().zip(sources) {
@@ -37,7 +43,7 @@ fn credentials_in_a_module_source_are_never_stored_or_printed() {
             "{run:?}"
         );
         assert_eq!(fixture.unchecked_stacks("module-not-installed"), ["b", "d"]);
-        // `scan_for_secrets` panics if it finds one, and returns the number of files it scanned.
+        // The numbers are counts of scanned files, so 0 means that no temporary file was left.
         assert_eq!(scan_for_secrets(&fixture.workspace.path(".gantrycd")), 7);
         scan_for_secrets(&fixture.outside.path("cache"));
         assert_eq!(scan_for_secrets(&fixture.outside.path("tmp")), 0);
@@ -52,17 +58,21 @@ fn symlinks_and_paths_in_a_package_cannot_escape_the_module_store() {
     fixture.outside.write("git/m.git/shared/bucket.tf", BUCKET);
     fs::create_dir(fixture.outside.path("git/m.git/broken")).unwrap();
     for (link, target) in [
+        // These links stay inside the package, although the third forms a cycle.
         ("main.tf", "shared/bucket.tf".into()),
         ("alias", "shared".into()),
         ("shared/cycle", "..".into()),
+        // Git's configuration may contain credentials, so it must not be copied.
         ("config", ".git/config".into()),
+        // These links lead out of the package, to a directory and to a file.
         ("outside", fixture.outside.path("private")),
         ("broken/main.tf", fixture.outside.path("private/secret.tf")),
     ] {
         symlink(target, fixture.outside.path(&format!("git/m.git/{link}"))).unwrap();
     }
     fixture.publish("m", "v1", &[]);
-    // Only the first two stay inside the package, so only `a` and `b` declare the bucket.
+    // Each stack uses one directory of the package. Only the first two directories stay inside it,
+    // so only `a` and `b` declare the bucket.
     let directories = ["", "alias", "broken", "outside", "../../../a"];
     for (name, directory) in ["a", "b", "c", "d", "e"].into_iter().zip(directories) {
         let source = format!("github.com/acme/m//{directory}?ref=v1");
@@ -72,6 +82,7 @@ fn symlinks_and_paths_in_a_package_cannot_escape_the_module_store() {
     assert!(run.err.contains("has no directory `../../../a`"), "{run:?}");
     let store = fixture.workspace.path(".gantrycd");
     scan_for_secrets(&store);
+    // The store contains no symlinks and no Git metadata.
     let mut find = fixture.command("find", &store);
     find.args(". -type l -o -name .git -o -type f -name config".split(' '));
     assert_eq!(tools::run(&mut find), "");
@@ -85,7 +96,7 @@ fn symlinks_and_paths_in_a_package_cannot_escape_the_module_store() {
     assert_eq!(fixture.unchecked_stacks("module-not-installed"), ["d", "e"]);
     assert_eq!(fixture.unchecked_stacks("unreadable-file"), ["c"]);
 
-    // A repository cannot redirect the store.
+    // If the store itself is a symlink, nothing is written to its target, which keeps its one file.
     fs::remove_dir_all(store.join("modules")).unwrap();
     symlink(fixture.outside.path("private"), store.join("modules")).unwrap();
     let run = fixture.run("refresh --modules");

@@ -1,17 +1,21 @@
-//! Tests that `--since` finds breaking changes that involve remote modules, even when no state is
-//! available.
+//! Tests that `check --since` finds breaking changes that involve remote modules, even when no
+//! state is available. It does so by comparing the configuration with a base revision in Git.
+//!
+//! `fixture.publish(NAME, TAG, FILES)` commits to the branch `main` of a local stand-in for
+//! `github.com/acme/NAME`, and `fixture.refresh` runs `refresh --modules` and asserts its summary.
 
 use indoc::indoc;
 
 use super::Fixture;
 
+/// A module that creates a topic named after its `name` variable.
 pub(super) const TOPIC: &str = indoc! {r#"
     variable "name" {}
     resource "aws_sns_topic" "t" { name = var.name }
 "#};
 
-/// Creates a fresh clone in which the stack `orders` gets a topic from a remote module, and the
-/// stack `billing` reads that topic.
+/// Creates a fresh clone without state or downloaded modules. The stacks `orders` and `billing`
+/// each create a topic with `v1` of [`TOPIC`], and `billing` also reads the topic of `orders`.
 pub(super) fn fresh_clone() -> Fixture {
     let fixture = Fixture::with_opentofu();
     fixture.publish("topic", "v1", &[("main.tf", TOPIC)]);
@@ -26,6 +30,7 @@ pub(super) fn fresh_clone() -> Fixture {
         "github.com/acme/topic?ref=v1",
         r#"name = "invoices""#,
     );
+    // Without state, only the provider block can show that both stacks use the same account.
     for file in ["orders/main.tf", "billing/main.tf"] {
         let account = indoc! {r#"
             {
@@ -37,9 +42,11 @@ pub(super) fn fresh_clone() -> Fixture {
     }
     let reader = "data \"aws_sns_topic\" \"orders\" { name = \"orders\" }\n";
     fixture.workspace.write("billing/reader.tf", reader);
+    // Commit everything, and replace the workspace with a clone of itself.
     let script = "git init -q; git add -A; git commit -qm first; git clone -q . \"$HOME/clone\"; \
                   rm -rf .git *; cp -a \"$HOME/clone/.\" .";
     fixture.shell(fixture.workspace.root(), script);
+    // This is `gantrycd-ls init`, which writes a new `gantrycd.hcl`.
     assert_eq!(fixture.run("init").code, Some(0));
     fixture
 }
@@ -52,13 +59,13 @@ pub(super) fn edit_owner(fixture: &Fixture, old: &str, new: &str) {
 
 /// Asserts whether `check --since HEAD` reports that the edit to `orders` breaks `billing`.
 #[track_caller]
-fn assert_breaks_billing(fixture: &Fixture, expected: bool) {
+fn assert_breaks_billing(fixture: &Fixture, is_breaking: bool) {
     let run = fixture.run("check --since HEAD --format concise");
     let is_finding = |line: &&str| line.contains("[breaks-reader]") && line.contains("billing");
     let found = Vec::from_iter(run.out.lines().filter(is_finding));
-    assert_eq!(found.len(), usize::from(expected), "{run:?}");
+    assert_eq!(found.len(), if is_breaking { 1 } else { 0 }, "{run:?}");
     assert!(found.iter().all(|it| it.starts_with("orders/main.tf")));
-    assert_eq!(run.code, Some(expected.into()), "{run:?}");
+    assert_eq!(run.code, Some(if is_breaking { 1 } else { 0 }), "{run:?}");
 }
 
 #[test]
@@ -73,16 +80,19 @@ fn renaming_a_topic_in_a_remote_module_reports_its_consumer_without_state() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn an_upgrade_is_compared_with_the_older_version_of_the_module() {
+fn module_upgrade_that_renames_a_topic_is_reported_once_it_is_downloaded() {
     let fixture = fresh_clone();
     // Remove the module call from `billing`, so that only the base revision will need `v1`.
     fixture.workspace.write("billing/main.tf", {
         let text = fixture.workspace.read("billing/main.tf");
         text[text.find("terraform {").unwrap()..].to_owned()
     });
+    // `v2` changes no resource, while `v3` renames the topic.
     fixture.publish("topic", "v2", &[("README.md", "harmless")]);
     let renamed = TOPIC.replace("= var.name", r#"= "${var.name}-events""#);
     fixture.publish("topic", "v3", &[("main.tf", &renamed)]);
+
+    // A plain refresh only downloads `v2`, so `check` explains how to download `v1` as well.
     edit_owner(&fixture, "v1", "v2");
     fixture.refresh("1 module package downloaded");
     let advice = "run `gantrycd-ls refresh --modules --since HEAD`";

@@ -1,5 +1,10 @@
 //! Tests for downloading modules from Git, a registry and archives, and for downloads that fail. A
 //! *package* is one download, which may contain several modules.
+//!
+//! `fixture.publish(NAME, TAG, FILES)` commits to the branch `main` of a local stand-in for
+//! `github.com/acme/NAME`. `fixture.archive` serves an archive, which is also the registry module
+//! `acme/NAME/aws` if it is called `NAME-VERSION`. `BUCKET` is a module that creates a bucket named
+//! after its `name` variable.
 
 use gantrycd_support::programs::with_each_tool;
 use indoc::indoc;
@@ -14,16 +19,20 @@ const NOT_INSTALLED: &str = "module-not-installed";
 fn each_package_is_downloaded_once_and_its_resources_are_checked() {
     with_each_tool(|tool| {
         let fixture = Fixture::new(tool);
-        let (name, passed) = (r#"name = "logs""#, "name = var.name");
-        let wrapper = |source, more: &str| {
-            "variable \"name\" {}\n".to_owned() + &call(source, &format!("{passed}\n  {more}"))
+        let name = r#"name = "logs""#;
+        // Builds a module that passes its `name` on to the module at `source`.
+        let wrapper = |source, version: &str| {
+            let arguments = format!("name = var.name\n  {version}");
+            "variable \"name\" {}\n".to_owned() + &call(source, &arguments)
         };
         let to_registry = wrapper("acme/bucket/aws", r#"version = "1.0.0""#);
         let to_sibling = wrapper("../inner", "");
         let files = [
             ("main.tf", BUCKET),
+            // `outer` calls `inner`, which calls a module in the registry.
             ("outer/main.tf", &to_sibling),
             ("inner/main.tf", &to_registry),
+            // No stack uses this directory, so the module that it calls must not be downloaded.
             ("examples/main.tf", &call("acme/unused/aws", "")),
         ];
         fixture.publish("all", "v1", &files);
@@ -47,9 +56,10 @@ fn each_package_is_downloaded_once_and_its_resources_are_checked() {
             ["a", "b", "c", "d"]
         );
 
+        // `a` and `b` share the Git repository, and `b` and `c` share the registry module.
         fixture.refresh("3 module packages downloaded");
         assert_eq!(
-            fixture.server.take_downloads(),
+            fixture.package_host.take_downloads(),
             ["bucket-1.0.0.tgz", "files-2.0.0.tgz"]
         );
         assert_eq!(fixture.stored_packages(), ["all", "bucket", "files-2"]);
@@ -59,7 +69,7 @@ fn each_package_is_downloaded_once_and_its_resources_are_checked() {
         assert!(!fixture.workspace.path("a/.terraform").exists());
 
         fixture.refresh("0 module packages downloaded, 3 already cached");
-        assert_eq!(fixture.server.take_downloads(), [""; 0]);
+        assert_eq!(fixture.package_host.take_downloads(), [""; 0]);
     });
 }
 
@@ -74,6 +84,8 @@ fn failed_download_is_reported_and_does_not_stop_the_others() {
         let script = "head -c 300000 /dev/urandom > cut/z; \
                       tar cz -C cut top z | head -c 100000 > served/cut.tgz";
         fixture.shell(fixture.outside.root(), script);
+        // Only `a` can be downloaded. The others name a missing tag, the truncated archive and a
+        // missing directory.
         fixture.stack("a", "github.com/acme/good?ref=v1", r#"name = "a""#);
         fixture.stack("b", "github.com/acme/good?ref=v9", "");
         fixture.stack("c", &format!("{cut}//top"), "");
@@ -90,6 +102,7 @@ fn failed_download_is_reported_and_does_not_stop_the_others() {
         }
         assert_eq!(fixture.unchecked_stacks(NOT_INSTALLED), ["b", "c", "d"]);
         assert_eq!(fixture.stored_packages(), ["good"]);
+        // Naming a stack leaves out the failures of the others. Naming an unknown one is an error.
         assert_eq!(fixture.run("refresh --modules a").code, Some(0));
         assert_eq!(fixture.run("refresh --modules e").code, Some(2));
     });
@@ -97,8 +110,10 @@ fn failed_download_is_reported_and_does_not_stop_the_others() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn path_module_and_file_evaluate_the_same_for_downloaded_and_installed_modules() {
+fn downloaded_and_installed_modules_resolve_paths_the_same_way() {
     let fixture = Fixture::with_opentofu();
+    // The bucket's name consists of the contents of the package's file `name`, and the name of the
+    // package's directory. OpenTofu names that directory after the module call, `m`.
     let module = indoc! {r#"
         resource "aws_s3_bucket" "b" {
           bucket = "${file("${path.module}/../name")}-${basename(dirname(path.module))}"

@@ -1,4 +1,8 @@
 //! Tests for downloading the remote module sources of Terragrunt units.
+//!
+//! `fixture.publish(NAME, TAG, FILES)` commits to the branch `main` of a local stand-in for
+//! `github.com/acme/NAME`, and `fixture.refresh` runs `refresh --modules` and asserts its summary.
+//! `BUCKET` is a module that creates a bucket named after its `name` variable.
 
 use indoc::formatdoc;
 
@@ -30,9 +34,11 @@ pub(super) fn write_unit(fixture: &Fixture, name: &str, source: &str) {
 #[ignore = "needs OpenTofu"]
 fn unit_sources_are_downloaded_without_running_terragrunt() {
     let fixture = Fixture::with_opentofu();
+    // Both units end up creating the bucket `logs` with this registry module, `acme/bucket/aws`.
+    // `b` uses it directly, and `a` through the modules `root` and `inner` in a Git repository.
     fixture.archive("bucket-1.0.0", &[("main.tf", BUCKET)]);
-    let nested = call("acme/bucket/aws", "version = \"1.0.0\"\n  name = var.name");
-    let nested = format!("variable \"name\" {{}}\n{nested}");
+    let registry_call = call("acme/bucket/aws", "version = \"1.0.0\"\n  name = var.name");
+    let inner = format!("variable \"name\" {{}}\n{registry_call}");
     let root = format!(
         "variable \"name\" {{}}\n{}",
         call("../inner", "name = var.name")
@@ -40,7 +46,7 @@ fn unit_sources_are_downloaded_without_running_terragrunt() {
     fixture.publish(
         "m",
         "v1",
-        &[("root/main.tf", &root), ("inner/main.tf", &nested)],
+        &[("root/main.tf", &root), ("inner/main.tf", &inner)],
     );
     write_unit(
         &fixture,
@@ -50,7 +56,7 @@ fn unit_sources_are_downloaded_without_running_terragrunt() {
     write_unit(&fixture, "b", "tfr:///acme/bucket/aws?version=1.0.0");
     assert_eq!(fixture.unchecked_stacks("module-not-installed"), ["a", "b"]);
     fixture.refresh("2 module packages downloaded");
-    assert_eq!(fixture.server.take_downloads(), ["bucket-1.0.0.tgz"]);
+    assert_eq!(fixture.package_host.take_downloads(), ["bucket-1.0.0.tgz"]);
     let duplicates = ["a", "b"].map(|it| format!("{it}/terragrunt.hcl duplicate-identity"));
     assert_eq!(fixture.findings(), duplicates);
     assert!(fixture.run("check").out.contains("arn:aws:s3:::logs"));
@@ -59,10 +65,12 @@ fn unit_sources_are_downloaded_without_running_terragrunt() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn no_deletion_is_predicted_from_a_download_older_than_the_units_state() {
+fn no_deletion_is_predicted_from_a_unit_source_downloaded_before_the_last_apply() {
     let fixture = Fixture::with_opentofu();
     fixture.publish("m", "v1", &[("main.tf", BUCKET)]);
+    // Without a `ref`, the source follows the default branch.
     write_unit(&fixture, "a", "github.com/acme/m");
+    // Add a stack that reads the bucket `extra`.
     fixture.reader();
     fixture.refresh("1 module package downloaded");
     // The state has a bucket that the download lacks. The branch may have gained it since, so only

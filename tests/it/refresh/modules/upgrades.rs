@@ -1,5 +1,9 @@
 //! Tests for the `unchecked-module` note, which appears when a module's `source` or `version` is
 //! changed to one that hasn't been downloaded, and for downloading modules without fetching state.
+//!
+//! In `fresh_clone()`, the stacks `orders` and `billing` each create a topic with `v1` of a remote
+//! module, and `billing` reads the topic of `orders`. Nothing has been downloaded yet.
+//! `editor.problems` returns `LINE SEVERITY CODE`.
 
 use gantrycd_support::git;
 use gantrycd_support::programs::Tool;
@@ -28,11 +32,19 @@ fn list_notes(fixture: &Fixture) -> Vec<String> {
         .collect()
 }
 
-fn start(fixture: &Fixture, is_trusted: bool) -> TestEditor {
+/// Whether the user has told the editor to trust the project. Nothing is downloaded otherwise.
+#[derive(PartialEq)]
+enum Trust {
+    Trusted,
+    Untrusted,
+}
+
+/// Starts an editor with [`OWNER`] open.
+fn start(fixture: &Fixture, trust: Trust) -> TestEditor {
     let mut editor = TestEditor::builder(fixture.workspace.root())
         .command(fixture.gantrycd_ls())
         .capabilities(json!({ "experimental": { "gantrycd": { "status": true } } }))
-        .settings(json!({ "trusted": is_trusted }))
+        .settings(json!({ "trusted": trust == Trust::Trusted }))
         .file_events(FileEvents::Manual)
         .start();
     editor.open(OWNER);
@@ -40,7 +52,7 @@ fn start(fixture: &Fixture, is_trusted: bool) -> TestEditor {
 }
 
 /// Returns the command argument of the "Download the modules" quick fix, if it is offered.
-fn find_download(editor: &mut TestEditor, file: &str) -> Option<Value> {
+fn find_download_fix(editor: &mut TestEditor, file: &str) -> Option<Value> {
     // In all of these files, the second line sets the module's source or its tag.
     let actions = editor.code_actions(file, [1, 14, 1, 14], None);
     let action = actions
@@ -50,7 +62,7 @@ fn find_download(editor: &mut TestEditor, file: &str) -> Option<Value> {
 }
 
 #[test]
-fn unchecked_module_note_appears_once_and_only_on_an_edited_version() {
+fn editing_a_module_version_causes_one_unchecked_module_note() {
     let fixture = Fixture::new(Tool::OpenTofu);
     let files = &fixture.workspace;
     fixture.stack("orders", "github.com/acme/m?ref=v1", r#"name = "a""#);
@@ -64,6 +76,8 @@ fn unchecked_module_note_appears_once_and_only_on_an_edited_version() {
         "#},
     );
     write_unit(&fixture, "unit", "github.com/acme/m?ref=v1");
+    // Two stacks share the module call in `shared`, and two units share the tag in `versions.hcl`.
+    // Editing either must still cause only one note.
     for name in ["a", "b"] {
         fixture.stack(name, "../shared", "");
         let source =
@@ -72,7 +86,8 @@ fn unchecked_module_note_appears_once_and_only_on_an_edited_version() {
     }
     git::run(files.root(), "init");
     git::commit_all(files.root());
-    // `line` is where the edit should cause a note, if it should cause one.
+    // `line` is where the edit should cause a note. It is `None` for edits that only change an
+    // input or whitespace.
     for (file, old, new, line) in [
         (OWNER, "v1", "v2", Some(2)),
         (OWNER, "\"a\"", "\"b\"", None),
@@ -86,10 +101,11 @@ fn unchecked_module_note_appears_once_and_only_on_an_edited_version() {
         files.write(file, text.replace(old, new));
         let expected: Vec<_> = line.iter().map(|line| format!("{file}:{line}")).collect();
         assert_eq!(list_notes(&fixture), expected, "{new}");
-        let mut editor = start(&fixture, true);
+        let mut editor = start(&fixture, Trust::Trusted);
         editor.open(file);
         assert_eq!(editor.problems(file).len(), expected.len(), "{file}");
-        assert!(find_download(&mut editor, file).is_some(), "{file}");
+        // No version has been downloaded, so the quick fix is offered even without a note.
+        assert!(find_download_fix(&mut editor, file).is_some(), "{file}");
         files.write(file, text);
     }
 }
@@ -108,6 +124,7 @@ fn quick_fix_downloads_the_old_and_new_module_versions_but_no_state() {
     edit_owner(&fixture, "v1", "v2");
     git::commit_all(fixture.workspace.root());
     git::run(fixture.workspace.root(), "remote remove origin");
+    // `status` points out that modules are missing.
     let status = fixture.run("status");
     assert!(
         status
@@ -116,25 +133,27 @@ fn quick_fix_downloads_the_old_and_new_module_versions_but_no_state() {
         "{status:?}"
     );
 
-    let mut untrusted = start(&fixture, false);
-    assert_eq!(find_download(&mut untrusted, OWNER), None);
+    // In an untrusted project, the quick fix isn't offered and its command is refused.
+    let mut untrusted = start(&fixture, Trust::Untrusted);
+    assert_eq!(find_download_fix(&mut untrusted, OWNER), None);
     assert!(
         untrusted
             .execute("gantrycd.refresh", json!([{ "states": false }]))
             .is_err()
     );
 
-    let mut editor = start(&fixture, true);
+    let mut editor = start(&fixture, Trust::Trusted);
     assert_eq!(editor.status()["coverage"]["lacksModules"], true);
     editor.replace(OWNER, "v2", "v3");
     assert_eq!(editor.problems(OWNER), ["2 information unchecked-module"]);
-    let argument = find_download(&mut editor, OWNER).unwrap();
+    let argument = find_download_fix(&mut editor, OWNER).unwrap();
+    // The packages are `v2` and `v3` for `orders`, and `v1` for `billing`.
     assert_eq!(
         refresh(&mut editor, argument)["summary"],
         "3 module packages downloaded"
     );
     assert_eq!(editor.problems(OWNER), ["2 warning breaks-reader"]);
-    assert_eq!(find_download(&mut editor, OWNER), None);
+    assert_eq!(find_download_fix(&mut editor, OWNER), None);
     assert!(!fixture.workspace.path(".gantrycd/state").exists());
 }
 
@@ -143,21 +162,22 @@ fn quick_fix_downloads_the_old_and_new_module_versions_but_no_state() {
 fn background_poll_does_not_download_modules() {
     let fixture = fresh_clone();
     fixture.publish("topic", "v2", &[("README.md", "harmless")]);
-    let mut editor = start(&fixture, true);
+    let mut editor = start(&fixture, Trust::Trusted);
+    // Choose "Fetch and keep current", which downloads `v1` and turns on polling.
     refresh(&mut editor, json!({ "answer": "keep" }));
     editor.replace(OWNER, "v1", "v2");
     editor.save(OWNER);
     editor.advance(3 * POLL_INTERVAL);
     assert_eq!(editor.problems(OWNER), ["2 information unchecked-module"]);
-    assert_eq!(fixture.stored_packages().len(), 1);
+    assert_eq!(fixture.stored_packages().len(), 1, "`v2` was downloaded");
 }
 
 #[test]
 #[ignore = "needs OpenTofu"]
 fn missing_backend_credentials_do_not_prevent_module_downloads() {
     let fixture = fresh_clone();
-    // Without credentials or an earlier `init`, fetching this stack fails before any request is
-    // sent.
+    // Without credentials or an earlier `tofu init`, fetching this stack fails before any
+    // request is sent.
     let backend = indoc! {r#"
         terraform {
           backend "azurerm" {
@@ -175,7 +195,11 @@ fn missing_backend_credentials_do_not_prevent_module_downloads() {
             .ends_with("(1 without credentials)\n1 module package downloaded\n"),
         "{run:?}"
     );
-    let result = refresh(&mut start(&fixture, true), json!({ "force": true }));
+    // The editor's command behaves the same way. `force` downloads the module again.
+    let result = refresh(
+        &mut start(&fixture, Trust::Trusted),
+        json!({ "force": true }),
+    );
     assert_eq!(result["failed"][0]["kind"], "no credentials");
     assert_eq!(result["modules"]["downloaded"], 1);
 }

@@ -1,5 +1,10 @@
 //! Tests for module sources that refer to a branch or a version range, whose downloads can become
 //! outdated, and for the format version of the module store, `.gantrycd/modules`.
+//!
+//! `fixture.publish(NAME, TAG, FILES)` commits to the branch `main` of a local stand-in for
+//! `github.com/acme/NAME`. `fixture.archive` adds a version to the registry, and `fixture.refresh`
+//! runs `refresh --modules` and asserts its summary. `BUCKET` is a module that creates a bucket
+//! named after its `name` variable.
 
 use std::fs;
 
@@ -12,10 +17,12 @@ fn no_deletion_is_predicted_from_a_branch_download_older_than_the_state() {
     fixture.publish("m", "v1", &[("main.tf", BUCKET)]);
     fixture.stack("a", "github.com/acme/m?ref=main", r#"name = "logs""#);
     fixture.stack("b", "github.com/acme/m?ref=main", r#"name = "other""#);
+    // Add a stack that reads the bucket `extra`.
     fixture.reader();
     fixture.refresh("1 module package downloaded");
 
-    // The branch gains a bucket, and the stack is applied.
+    // The branch gains the bucket `extra`, and `a` is applied. The old download lacks that bucket,
+    // which must not be mistaken for a deletion.
     let extra = call("./extra", r#"name = "extra""#);
     fixture.publish(
         "m",
@@ -35,14 +42,15 @@ fn no_deletion_is_predicted_from_a_branch_download_older_than_the_state() {
     fixture
         .workspace
         .write("a/terraform.tfstate", state(&buckets));
-    let mut findings = fixture.findings();
+    let findings = fixture.findings();
+    assert_eq!(findings[0], "a/main.tf breaks-reader");
     // `b` follows the branch, so it now declares the bucket that `a` loses.
     assert_eq!(
-        findings.split_off(1),
+        findings[1..],
         ["a/main.tf unfinished-move", "b/main.tf unfinished-move"]
     );
-    assert_eq!(findings, ["a/main.tf breaks-reader"]);
 
+    // The branch drops the bucket again. This download is newer than the state, so it is trusted.
     fixture.stack("a", "github.com/acme/m?ref=main", r#"name = "logs""#);
     fixture.outside.remove("git/m.git/extra.tf");
     fixture.publish("m", "v3", &[]);
@@ -51,20 +59,27 @@ fn no_deletion_is_predicted_from_a_branch_download_older_than_the_state() {
     assert_eq!(
         fixture.stored_packages(),
         ["m", "m"],
-        "the copy of v2 is gone"
+        "only v1 and v3 should be left in the store"
     );
 }
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn version_range_is_downloaded_on_every_run_and_identical_files_are_stored_once() {
+fn version_range_is_downloaded_again_but_an_exact_version_is_reused() {
     let fixture = Fixture::with_opentofu();
     fixture.archive("m-1.0.0", &[("main.tf", BUCKET)]);
     fixture.stack("a", "acme/m/aws", "version = \"~> 1.0\"\n  name = \"x\"");
     fixture.stack("b", "acme/m/aws", "version = \"1.0.0\"\n  name = \"x\"");
     fixture.refresh("2 module packages downloaded");
+    // Both constraints resolve to 1.0.0, whose files are only stored once.
     assert_eq!(fixture.stored_packages(), ["m"]);
-    assert_eq!(fixture.findings().len(), 2);
+    assert_eq!(
+        fixture.findings().len(),
+        2,
+        "both stacks declare bucket `x`"
+    );
+
+    // Only `a` picks up 1.1.0, which renames its bucket and so resolves the duplicate.
     fixture.archive(
         "m-1.1.0",
         &[("main.tf", &BUCKET.replace("var.name", "\"y\""))],
@@ -73,7 +88,7 @@ fn version_range_is_downloaded_on_every_run_and_identical_files_are_stored_once(
     assert_eq!(fixture.stored_packages(), ["m", "m"]);
     assert_eq!(fixture.findings(), [""; 0]);
 
-    // After a failure, the old copy stays.
+    // If the registry loses the module, the download fails but the old copy stays in use.
     fs::remove_dir_all(fixture.outside.path("served")).unwrap();
     fs::create_dir(fixture.outside.path("served")).unwrap();
     assert_eq!(fixture.run("refresh --modules").code, Some(1));
@@ -81,10 +96,11 @@ fn version_range_is_downloaded_on_every_run_and_identical_files_are_stored_once(
 }
 
 #[test]
-fn store_format_1_is_read_and_newer_or_corrupt_records_cause_a_warning() {
+fn download_record_is_ignored_unless_it_is_valid_and_in_format_1() {
     let fixture = Fixture::new(gantrycd_support::programs::Tool::OpenTofu);
     fixture.stack("a", "acme/m/aws", "version = \"1.0.0\"\n  name = \"x\"");
-    // The record's name is a hash of the module's source and version.
+    // Each download has a JSON record that names the directory with its files. The record's file
+    // name is a hash of the module's source and version.
     let path = ".gantrycd/modules/aa198b5889df4b22bd1559afbf2b1502.json";
     let record =
         r#"{"version":1,"directory":"m-0","root":"top/","is_pinned":true,"fetched_at_ms":1}"#;
@@ -92,13 +108,18 @@ fn store_format_1_is_read_and_newer_or_corrupt_records_cause_a_warning() {
     fixture
         .workspace
         .write(".gantrycd/modules/m-0/top/main.tf", BUCKET);
+    // The module's bucket is checked, so the record was read.
     assert_eq!(fixture.check()["summary"]["coverage"]["compared"], 1);
 
+    // The directory must be a plain name, so that a record can't point outside the store.
     fixture
         .workspace
         .write(path, record.replace("\"m-0\"", "\"../modules/m-0\""));
     assert_eq!(fixture.unchecked_stacks("module-not-installed"), ["a"]);
-    for text in [&*record.replace(":1,", ":2,"), "{"] {
+
+    let newer_format = record.replace(r#""version":1"#, r#""version":2"#);
+    let corrupt = "{";
+    for text in [&*newer_format, corrupt] {
         fixture.workspace.write(path, text);
         assert_eq!(fixture.unchecked_stacks("module-not-installed"), ["a"]);
         let warning =

@@ -1,7 +1,10 @@
 //! Tests for the diagnostics that the server publishes for a copy of `tests/example`.
 //!
 //! Expected diagnostics are written as `SEVERITY CODE RANGE`, with zero-based LSP ranges, followed
-//! by an indented line for each related location.
+//! by an indented line for each related location. `EXAMPLE_DIAGNOSTICS` lists those of the
+//! unmodified example. Among them is a duplicate at `5:0-5:30` in both `MAIN`
+//! (`emulators/alice/main.tf`) and `emulators/bob/main.tf`. `$0` marks a position in a snippet of a
+//! file, and two of them mark a range.
 
 use std::collections::BTreeMap;
 
@@ -15,12 +18,15 @@ use super::{
 };
 
 #[test]
-fn the_server_publishes_diagnostics_after_its_start() {
+fn diagnostics_of_all_files_are_published_once_at_startup() {
     let example = Example::copy();
     let mut editor = modern_editor(&example).start();
     editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
     let all = editor.all_diagnostics();
-    assert!(all.values().all(|it| it.version.is_none()), "none is open");
+    assert!(
+        all.values().all(|it| it.version.is_none()),
+        "only open documents have a version"
+    );
     assert!(all.values().all(|it| it.update_count == 1), "{all:#?}");
     for it in all.values().flat_map(|it| &it.list) {
         assert_eq!(it["source"], "gantrycd");
@@ -32,10 +38,11 @@ fn the_server_publishes_diagnostics_after_its_start() {
 }
 
 #[test]
-fn a_client_without_capabilities_gets_plain_diagnostics_and_edits() {
+fn client_without_capabilities_receives_plain_diagnostics_and_edits() {
     let example = Example::copy();
     let mut editor = TestEditor::builder(example.root()).spawn();
     editor.initialize(json!({ "rootUri": uri(example.root()), "capabilities": {} }));
+    // Drop the lines with related locations, which this client doesn't support.
     let lines = EXAMPLE_DIAGNOSTICS
         .lines()
         .filter(|it| !it.starts_with("    "));
@@ -46,15 +53,20 @@ fn a_client_without_capabilities_gets_plain_diagnostics_and_edits() {
         assert_eq!(it.get("codeDescription"), None);
     }
 
+    // The quick fix uses `changes`, because the client doesn't support `documentChanges`.
     let actions = editor.code_actions_at(WORKERS, r#"res$0ource "aws_autoscaling_group""#);
     let edits = &actions[0]["edit"]["changes"][uri(&example.path(WORKERS))];
     let above_block = editor.range_at(WORKERS, r#"$0resource "aws_autoscaling_group""#);
     let edit = json!({ "range": above_block, "newText": IGNORE_COMMENT });
     assert_eq!(*edits, json!([edit]));
+    // The server has sent nothing but diagnostics.
     editor.take("textDocument/publishDiagnostics");
     editor.assert_silent();
     editor.finish();
 }
+
+/// The number of distinct diagnostic codes in the example.
+const EXAMPLE_CODE_COUNT: usize = 3;
 
 /// Starts a server with this cache directory, and returns the help link for each diagnostic code.
 fn list_links(example: &Example, cache: &Example) -> BTreeMap<String, Value> {
@@ -80,9 +92,10 @@ fn diagnostics_link_to_the_help_page_of_their_check() {
     let page = |code: &str| format!("{pages}/{code}.md");
     // A stale page left by another build must be overwritten.
     cache.write(&page("malformed-realm"), "# malformed-realm\n\nOld.\n");
+    // The first session writes the pages, and the second finds them in place.
     for _ in 0..2 {
         let links = list_links(&example, &cache);
-        assert_eq!(links.len(), 3);
+        assert_eq!(links.len(), EXAMPLE_CODE_COUNT);
         for (code, href) in links {
             assert_eq!(href, uri(&cache.path(&page(&code))));
             let text = cache.read(&page(&code));
@@ -102,14 +115,15 @@ fn diagnostics_link_to_the_help_page_of_their_check() {
 fn diagnostics_have_no_link_if_the_help_page_cannot_be_written() {
     let example = Example::copy();
     let cache = Example::empty();
+    // A file is in the way of the directory for the pages.
     cache.write("gantrycd-ls", "this is no directory");
     let links = list_links(&example, &cache);
-    assert_eq!(links.len(), 3);
+    assert_eq!(links.len(), EXAMPLE_CODE_COUNT);
     assert!(links.values().all(Value::is_null), "{links:?}");
 }
 
 #[test]
-fn unused_comments_are_faded_if_the_client_supports_it() {
+fn unused_ignore_comment_is_faded_if_the_client_supports_it() {
     // LSP's diagnostic tag 1 is `Unnecessary`, which editors show faded, and 2 is `Deprecated`.
     let mut other_tags = modern_capabilities();
     other_tags["textDocument"]["publishDiagnostics"]["tagSupport"]["valueSet"] = json!([2]);
@@ -121,40 +135,42 @@ fn unused_comments_are_faded_if_the_client_supports_it() {
         let example = Example::empty();
         let block = "resource \"aws_kms_alias\" \"a\" {}\n";
         example.write("main.tf", format!("{IGNORE_COMMENT}{block}"));
+        // The alias has no ARN in the state, and so no identity for the comment to remove.
         let alias = r#""type": "aws_kms_alias", "name": "a""#;
         example.write("terraform.tfstate", state(alias, r#""name": "alias/a""#));
         let mut editor = TestEditor::builder(example.root())
             .capabilities(capabilities)
             .start();
-        let pushed = editor.diagnostics("main.tf");
-        assert_eq!(pushed.to_string(), "  hint unused-ignore 0:2-0:41\n");
-        assert_eq!(pushed.list[0]["tags"], tags);
+        let published = editor.diagnostics("main.tf");
+        assert_eq!(published.to_string(), "  hint unused-ignore 0:2-0:41\n");
+        assert_eq!(published.list[0]["tags"], tags);
         editor.finish();
     }
 }
 
 #[test]
-fn diagnostics_of_an_open_document_have_its_version() {
+fn diagnostics_of_an_open_document_carry_its_current_version() {
     let (_example, mut editor) = start(modern_capabilities());
     editor.open(MAIN);
-    let pushed = editor.diagnostics(MAIN);
-    assert_eq!(pushed.version, Some(1));
+    let published = editor.diagnostics(MAIN);
+    assert_eq!(published.version, Some(1));
     editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
 
+    // Insert a line as version 7, since versions needn't be consecutive.
     editor.send_edit(MAIN, 7, FILE_START, "\n");
-    let pushed = editor.diagnostics(MAIN);
-    assert_eq!(pushed.version, Some(7));
+    let published = editor.diagnostics(MAIN);
+    assert_eq!(published.version, Some(7));
     let moved = "  error duplicate-identity 6:0-6:30
     emulators/bob/main.tf 5:0-5:30
 ";
-    assert_eq!(pushed.to_string(), moved);
+    assert_eq!(published.to_string(), moved);
     let other_side = editor.diagnostics("emulators/bob/main.tf").to_string();
     assert!(other_side.ends_with(" emulators/alice/main.tf 6:0-6:30\n"));
 
     let first_line = [0, 0, 1, 0];
     editor.send_edit(MAIN, 8, first_line, "");
-    let pushed = editor.diagnostics(MAIN);
-    assert_eq!(pushed.version, Some(8));
+    let published = editor.diagnostics(MAIN);
+    assert_eq!(published.version, Some(8));
     editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
     editor.finish();
 }
@@ -164,9 +180,9 @@ fn diagnostics_are_republished_each_time_a_file_is_opened_or_closed() {
     let (_example, mut editor) = start(modern_capabilities());
     for _ in 0..3 {
         editor.open(MAIN);
-        let pushed = editor.diagnostics(MAIN);
-        assert_eq!(pushed.version, Some(1));
-        assert_eq!(pushed.to_string(), expected_diagnostics(MAIN));
+        let published = editor.diagnostics(MAIN);
+        assert_eq!(published.version, Some(1));
+        assert_eq!(published.to_string(), expected_diagnostics(MAIN));
         editor.close(MAIN);
         assert_eq!(editor.diagnostics(MAIN).version, None);
     }
@@ -178,7 +194,7 @@ fn syntax_error_does_not_hide_findings_in_other_blocks() {
     let (_example, mut editor) = start(modern_capabilities());
     editor.open(MAIN);
     editor.settle();
-    let broken = [
+    let invalid_lines = [
         "  description = \"no end\n",
         "  tags = {\n",
         "  policy = jsonencode([\n",
@@ -187,13 +203,14 @@ fn syntax_error_does_not_hide_findings_in_other_blocks() {
         "  <<EOF\n",
     ];
     // Insert each line into the first block, which moves the duplicate below it down a line.
-    for line in broken {
+    for line in invalid_lines {
         let version = editor.edit_at(MAIN, "{\n$0", line);
-        let pushed = editor.diagnostics(MAIN);
-        assert_eq!(pushed.version, Some(version));
-        let text = pushed.to_string();
+        let published = editor.diagnostics(MAIN);
+        assert_eq!(published.version, Some(version));
+        let text = published.to_string();
         assert!(text.contains("duplicate-identity 6:0-6:30"), "{line}{text}");
 
+        // Delete the line again.
         editor.edit_at(MAIN, &format!("{{\n$0{line}$0"), "");
         editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
     }
@@ -211,18 +228,19 @@ fn unsaved_changes_are_analyzed_until_the_file_is_closed() {
         expected_diagnostics(PROVIDERS)
     );
 
-    // This makes the realm valid, which reveals that it doesn't reach the autoscaling group.
+    // Replace the `/` that makes the realm malformed. That reveals another finding: the realm is
+    // set in `default_tags`, which don't reach the autoscaling group.
     editor.edit_at(PROVIDERS, "localstack$0/$0bob", "-");
-    let pushed = editor.diagnostics(PROVIDERS);
-    assert_eq!(pushed.version, Some(2));
-    assert_eq!(pushed.to_string(), "");
-    let missed = editor.diagnostics("emulators/bob/workers.tf").to_string();
-    assert!(missed.starts_with("  information declaration-does-not-reach 6:0-6:42\n"));
+    let published = editor.diagnostics(PROVIDERS);
+    assert_eq!(published.version, Some(2));
+    assert_eq!(published.to_string(), "");
+    let workers = editor.diagnostics("emulators/bob/workers.tf").to_string();
+    assert!(workers.starts_with("  information declaration-does-not-reach 6:0-6:42\n"));
     assert_eq!(example.read(PROVIDERS), on_disk);
 
     editor.close(PROVIDERS);
-    let pushed = editor.diagnostics(PROVIDERS);
-    assert_eq!(pushed.version, None);
+    let published = editor.diagnostics(PROVIDERS);
+    assert_eq!(published.version, None);
     editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
     editor.finish();
 }
@@ -235,9 +253,12 @@ fn file_that_was_never_saved_is_analyzed() {
         NEW,
         "# gantrycd:resource-identity: ignore=true\nlocals {}\n",
     );
-    let pushed = editor.diagnostics(NEW);
-    assert_eq!(pushed.version, Some(1));
-    assert_eq!(pushed.to_string(), "  warning misplaced-ignore 0:2-0:41\n");
+    let published = editor.diagnostics(NEW);
+    assert_eq!(published.version, Some(1));
+    assert_eq!(
+        published.to_string(),
+        "  warning misplaced-ignore 0:2-0:41\n"
+    );
     editor.close(NEW);
     assert_eq!(editor.diagnostics(NEW).to_string(), "");
     editor.finish();

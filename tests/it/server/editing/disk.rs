@@ -1,5 +1,10 @@
 //! Tests that findings are updated when state or other files in a copy of `tests/example` change on
-//! disk. In the example, the `legacy` and `account` stacks both manage the `UPLOADS` bucket.
+//! disk. With `FileEvents::Manual` the client reports each change, and with `RealWatcher` the
+//! server watches the files itself.
+//!
+//! `EXAMPLE_DIAGNOSTICS` lists each file of the unmodified example, followed by its diagnostics as
+//! `SEVERITY CODE RANGE`. Among them is a duplicate in both `UPLOADS_FILES`, because `live/legacy`
+//! and `live/account` both manage the `UPLOADS` bucket.
 
 use gantrycd_support::test_editor::FileEvents;
 
@@ -43,7 +48,7 @@ fn a_changed_state_updates_findings_if_the_server_watches_files() {
 }
 
 #[test]
-fn a_truncated_state_is_reported_and_its_old_resources_are_used() {
+fn truncated_state_is_reported_and_the_last_readable_state_stays_in_use() {
     for file_events in FileEvents::BOTH_WATCHERS {
         let (example, mut editor) = start_watching(file_events);
         let state = example.read(LEGACY_STATE);
@@ -63,6 +68,7 @@ fn a_truncated_state_is_reported_and_its_old_resources_are_used() {
              the file is truncated, so its JSON is incomplete; the last state that could be read \
              is used instead"
         );
+        // The hover still shows the identity and the duplicate from the last readable state.
         let (text, _) = read_hover(
             &mut editor,
             "live/legacy/main.tf",
@@ -90,15 +96,17 @@ fn deleting_a_file_clears_its_diagnostics() {
 }
 
 #[test]
-fn a_new_stack_is_found_and_watched() {
+fn stack_created_during_a_session_is_analyzed_and_watched() {
     let (example, mut editor) = start_watching(FileEvents::RealWatcher);
+    // Copy a provider with the malformed realm `localstack/bob`. The lock file marks the new
+    // directory as a stack.
     let malformed = example.read("emulators/bob/providers.tf");
     example.write("emulators/carol/.terraform.lock.hcl", "");
     example.write("emulators/carol/providers.tf", &malformed);
     let file = "emulators/carol/providers.tf";
     let added = format!("{file}\n  error malformed-realm 21:44-21:58\n");
     editor.expect_diagnostics(&example_diagnostics_with(&added, "live/account/storage.tf"));
-    // This change is only noticed if the server has started watching the new directory.
+    // This fix is only noticed if the server has started watching the new directory.
     example.replace(
         file,
         malformed.replace("localstack/bob", "localstack-carol"),

@@ -1,8 +1,15 @@
 //! Tests how the server handles document edits and changes to the workspace folders, mostly in a
-//! copy of `tests/example`. `$0` marks a position in a snippet of a file.
+//! copy of `tests/example`.
+//!
+//! In the example, `MAIN` is `emulators/alice/main.tf`, whose `KMS_ALIAS` is a duplicate of the
+//! alias in `emulators/bob`. Both stacks set a realm tag in `providers.tf`: `localstack-alice`, and
+//! the malformed `localstack/bob`.
+//!
+//! `$0` marks a position in a snippet of a file, and two of them mark a range. Diagnostics are
+//! written as `SEVERITY CODE RANGE`.
 
 use gantrycd_support::example::Example;
-use gantrycd_support::test_editor::{FILE_START, WHOLE_FILE, format_range, range};
+use gantrycd_support::test_editor::{FILE_START, TestEditor, WHOLE_FILE, format_range, range};
 use serde_json::{Value, json};
 
 use super::{
@@ -18,9 +25,9 @@ const WIDE_COMMENT: &str = "/* é😀 */ ";
 /// encoding that the server is expected to use.
 fn edit_after_wide_characters(capabilities: Value, comment_width: usize) {
     const PROVIDERS: &str = "emulators/alice/providers.tf";
-    const OTHER_SIDE: &str = "emulators/bob/main.tf";
+    const OTHER_STACK: &str = "emulators/bob/main.tf";
     let (_example, mut editor) = start(capabilities);
-    let before = editor.diagnostics(OTHER_SIDE).list.clone();
+    let before = editor.diagnostics(OTHER_STACK).list.clone();
     editor.open(PROVIDERS);
     let move_past_comment = |[line, start, end_line, end]: [u32; 4]| {
         let width = comment_width as u32;
@@ -30,21 +37,22 @@ fn edit_after_wide_characters(capabilities: Value, comment_width: usize) {
     let dash = move_past_comment(editor.locate(PROVIDERS, "localstack$0-$0alice"));
     let realm = move_past_comment(editor.locate(PROVIDERS, "localstack-alice"));
     editor.edit(PROVIDERS, &[(before_tag, WIDE_COMMENT), (dash, "/")]);
-    let pushed = editor.diagnostics(PROVIDERS);
-    let text = pushed.to_string();
+    let published = editor.diagnostics(PROVIDERS);
+    let text = published.to_string();
     let first = text.lines().next().unwrap();
     assert_eq!(
         first,
         format!("  error malformed-realm {}", format_range(&range(realm)))
     );
-    let message = pushed.list[0]["message"].as_str().unwrap();
+    let message = published.list[0]["message"].as_str().unwrap();
     assert!(message.contains("\"localstack/alice\""), "{message}");
-    // Without a valid realm, there is no longer a note that the realm doesn't reach the workers.
+    // `WORKERS` had a note that the realm doesn't reach its resource, which needs a valid realm.
     assert_eq!(editor.diagnostics(WORKERS).to_string(), "");
+    // The duplicate remains.
     let main = editor.diagnostics(MAIN).to_string();
     assert!(main.starts_with("  error duplicate-identity"), "{main}");
     // A duplicate's help text depends on the realms, so it changes in the other stack too.
-    assert_ne!(editor.diagnostics(OTHER_SIDE).list, before);
+    assert_ne!(editor.diagnostics(OTHER_STACK).list, before);
     editor.finish();
 }
 
@@ -61,7 +69,7 @@ fn edit_positions_are_utf_16_units_by_default() {
 }
 
 #[test]
-fn invalid_edits_are_reported_and_the_saved_text_is_used() {
+fn invalid_edit_is_logged_and_the_server_falls_back_to_the_file_on_disk() {
     let (_example, mut editor) = start(modern_capabilities());
     // Each edit is a version and a range. The document is at version 1.
     let invalid_edits = [
@@ -93,9 +101,11 @@ fn invalid_edits_are_reported_and_the_saved_text_is_used() {
 fn documents_outside_of_the_workspace_are_ignored() {
     let (_example, mut editor) = start(modern_capabilities());
     let foreign_uris = [
+        // These aren't files.
         "untitled:Untitled-1",
         "vscode-notebook-cell:/a.ipynb#1",
         "git:/a/main.tf?ref=HEAD",
+        // These files are elsewhere. The last path isn't even valid UTF-8.
         "file:///nowhere/at/all/main.tf",
         "file:///",
         "file://server/share/main.tf",
@@ -118,24 +128,34 @@ fn documents_outside_of_the_workspace_are_ignored() {
         editor.notify("textDocument/didSave", json!({ "textDocument": document }));
         editor.notify("textDocument/didClose", json!({ "textDocument": document }));
     }
+    // The server still works, and has sent no diagnostics or errors.
     assert!(editor.hover_at(MAIN, KMS_ALIAS).is_some());
     editor.assert_silent();
     editor.finish();
 }
 
+fn add_folder(editor: &mut TestEditor, folder: &str) {
+    editor.change_folders(&[folder], &[]);
+}
+
+fn remove_folder(editor: &mut TestEditor, folder: &str) {
+    editor.change_folders(&[], &[folder]);
+}
+
 #[test]
 fn adding_and_removing_a_workspace_folder_updates_diagnostics() {
     let example = Example::copy();
+    // `modules` contains no stacks, so there is nothing to show until `live` is added.
     let mut editor = modern_editor(&example).folders(&["modules"]).start();
     assert!(editor.hover_at(MAIN, KMS_ALIAS).is_none());
-    editor.change_folders(&["live"], &[]);
+    add_folder(&mut editor, "live");
     for file in UPLOADS_FILES {
         assert_eq!(
             editor.diagnostics(file).to_string(),
             expected_diagnostics(file)
         );
     }
-    editor.change_folders(&[], &["live"]);
+    remove_folder(&mut editor, "live");
     for file in UPLOADS_FILES {
         assert_eq!(editor.diagnostics(file).to_string(), "");
     }
@@ -145,9 +165,9 @@ fn adding_and_removing_a_workspace_folder_updates_diagnostics() {
 /// Creates the stacks `a` and `b`, each with a malformed realm in its `providers.tf`.
 fn two_stacks() -> Example {
     let example = Example::empty();
-    let realm = Example::copy().read("emulators/bob/providers.tf");
+    let providers = Example::copy().read("emulators/bob/providers.tf");
     for stack in ["a", "b"] {
-        example.write(&format!("{stack}/providers.tf"), &realm);
+        example.write(&format!("{stack}/providers.tf"), &providers);
         example.write(&format!("{stack}/.terraform.lock.hcl"), "");
     }
     example
@@ -161,20 +181,20 @@ fn removing_a_folder_keeps_the_findings_of_the_others() {
     let example = two_stacks();
     let in_a = "a/providers.tf\n  error malformed-realm 21:44-21:58\n";
     let in_both = format!("{in_a}{}", in_a.replace("a/", "b/"));
-    // The remaining folder is inside the removed one.
+    // Remove the root folder, `""`, which contains the remaining folder `a`.
     let mut editor = modern_editor(&example).folders(&["", "a"]).start();
     editor.expect_diagnostics(&in_both);
-    editor.change_folders(&[], &[""]);
+    remove_folder(&mut editor, "");
     editor.expect_diagnostics(in_a);
     assert!(editor.hover_at("a/providers.tf", IN_REALM).is_some());
     editor.finish();
 
-    // With a `gantrycd.hcl` above them, both folders belong to one workspace, so nothing changes.
+    // With a `gantrycd.hcl` above them, both folders belong to one project, so nothing changes.
     example.write("gantrycd.hcl", "");
     let mut editor = modern_editor(&example).folders(&["a", "b"]).start();
     editor.expect_diagnostics(&in_both);
     editor.take_all();
-    editor.change_folders(&[], &["b"]);
+    remove_folder(&mut editor, "b");
     assert!(editor.hover_at("a/providers.tf", IN_REALM).is_some());
     editor.assert_silent();
     editor.finish();
@@ -186,9 +206,12 @@ fn open_files_are_analyzed_without_a_workspace_folder() {
     let mut editor = modern_editor(&example).folders(&[]).start();
     for file in ["a/providers.tf", "b/providers.tf"] {
         editor.open(file);
-        let pushed = editor.diagnostics(file);
-        assert_eq!(pushed.version, Some(1));
-        assert_eq!(pushed.to_string(), "  error malformed-realm 21:44-21:58\n");
+        let published = editor.diagnostics(file);
+        assert_eq!(published.version, Some(1));
+        assert_eq!(
+            published.to_string(),
+            "  error malformed-realm 21:44-21:58\n"
+        );
     }
     // A different spelling of a path refers to the same file.
     for file in ["a/providers.tf", "b/providers.tf", "a/../b/providers.tf"] {

@@ -1,6 +1,11 @@
-//! Tests for code actions and the edits that they make, mostly in a copy of `tests/example`. There,
-//! `KMS_ALIAS` in `MAIN` is a duplicate, whose quick fix inserts an ignore comment. `$0` marks a
-//! position in a snippet of a file.
+//! Tests for code actions and the edits that they make, mostly in a copy of `tests/example`.
+//!
+//! In the example, `MAIN` is `emulators/alice/main.tf`, whose `KMS_ALIAS` is a duplicate of the
+//! alias in `emulators/bob`. Its quick fix inserts an ignore comment. A *safe* fix, such as
+//! correcting a typo, needs no decision from the user.
+//!
+//! `$0` marks a position in a snippet of a file, and two of them mark a range. `only` is LSP's
+//! filter for the kinds of code actions.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{FILE_START, TestEditor, WHOLE_FILE, error_code, uri};
@@ -12,6 +17,8 @@ use super::{
     example_diagnostics_without, modern_capabilities, modern_editor, read_hover, start, state,
     titles,
 };
+
+const NO_ACTIONS: [Value; 0] = [];
 
 /// The position at which the quick fix for [`KMS_ALIAS`] inserts its comment.
 const BEFORE_KMS_ALIAS: &str = r#"$0resource "aws_kms_alias""#;
@@ -44,6 +51,7 @@ fn check_where_a_fix_is_offered(capabilities: Value) {
           target_key_id = aws_kms_key.app.key_id
         $0}
     "#};
+    // The fix is offered for any cursor or selection that touches the block's header.
     for snippet in [
         r#"$0resource "aws_kms_alias" "app""#,
         r#"resource "aws_k$0ms_alias" "app""#,
@@ -64,6 +72,7 @@ fn check_where_a_fix_is_offered(capabilities: Value) {
         }$0
     "#};
     let past_the_end = [9999, 0, 9999, 0];
+    // It isn't offered on the line above the header, after the header, or in the body.
     for at in [
         editor.locate(MAIN, "$0\nresource \"aws_kms_alias\""),
         editor.locate(MAIN, r#""aws_kms_alias" "app" $0{"#),
@@ -85,9 +94,12 @@ fn code_actions_are_filtered_by_kind() {
     for (only, offered) in [
         (&["quickfix"][..], fix),
         (&["refactor", "quickfix"], fix),
+        // Kinds form a hierarchy separated by dots, whose root is the empty string.
         (&[""], fix),
+        // Neither a more specific kind nor a partial word matches.
         (&["quickfix.gantrycd"], &[]),
         (&["quick"], &[]),
+        // Nor do other kinds, or an empty filter.
         (&["refactor"], &[]),
         (&["source.fixAll"], &[]),
         (&[], &[]),
@@ -111,13 +123,14 @@ fn code_actions_are_filtered_by_kind() {
 }
 
 #[test]
-fn a_fix_names_the_diagnostics_that_it_fixes() {
+fn quick_fix_lists_the_client_diagnostics_that_it_resolves() {
     let (_example, mut editor) = start(modern_capabilities());
     editor.open(MAIN);
     let sent = editor.diagnostics(MAIN).list.clone();
     // Some clients send back only these properties of a diagnostic.
     let bare = json!({ "code": sent[0]["code"], "message": "", "range": sent[0]["range"] });
     let other = json!({ "code": "other", "message": "", "range": sent[0]["range"] });
+    // Each case has the diagnostics in the request, then those that the action should list.
     for (diagnostics, fixed) in [
         (json!([sent[0]]), json!([sent[0]])),
         (json!([bare, other]), json!([bare])),
@@ -133,7 +146,7 @@ fn a_fix_names_the_diagnostics_that_it_fixes() {
 }
 
 #[test]
-fn an_applied_fix_removes_the_finding() {
+fn applying_the_ignore_fix_removes_the_duplicate_from_both_stacks() {
     let (example, mut editor) = start(modern_capabilities());
     // A closed document has no version.
     let actions = editor.code_actions_at(MAIN, IN_KMS_ALIAS);
@@ -143,6 +156,7 @@ fn an_applied_fix_removes_the_finding() {
         json!({ "uri": uri(&example.path(MAIN)), "version": null })
     );
 
+    // After an edit, the fix refers to the new version and position.
     editor.open(MAIN);
     editor.edit_at(MAIN, BEFORE_KMS_ALIAS, "\n");
 
@@ -157,14 +171,16 @@ fn an_applied_fix_removes_the_finding() {
     let change = json!({ "textDocument": document, "edits": [edit] });
     assert_eq!(actions[0]["edit"], json!({ "documentChanges": [change] }));
 
+    // Apply the fix, as the editor would.
     editor.edit_at(MAIN, BEFORE_KMS_ALIAS, IGNORE_COMMENT);
-    let pushed = editor.diagnostics(MAIN);
-    assert_eq!(pushed.version, Some(3));
-    assert_eq!(pushed.to_string(), "");
+    let published = editor.diagnostics(MAIN);
+    assert_eq!(published.version, Some(3));
+    assert_eq!(published.to_string(), "");
     // The other stack is now the only one that manages the alias, so its finding goes too.
     assert_eq!(editor.diagnostics("emulators/bob/main.tf").to_string(), "");
+    // Nothing more is offered on the new comment or on the resource.
     for snippet in ["# g$0antrycd:", IN_KMS_ALIAS] {
-        assert_eq!(editor.code_actions_at(MAIN, snippet), [json!(null); 0]);
+        assert_eq!(editor.code_actions_at(MAIN, snippet), NO_ACTIONS);
     }
     let (text, _) = read_hover(&mut editor, MAIN, IN_KMS_ALIAS);
     assert!(text.starts_with("No identity: an ignore comment"), "{text}");
@@ -172,23 +188,24 @@ fn an_applied_fix_removes_the_finding() {
 }
 
 #[test]
-fn the_server_announces_its_kinds_of_code_actions() {
+fn server_advertises_its_code_action_kinds_and_whether_it_resolves_edits() {
     let without = |property: &str| {
         let mut capabilities = resolving_capabilities();
         let actions = &mut capabilities["textDocument"]["codeAction"];
         actions.as_object_mut().unwrap().remove(property);
         capabilities
     };
-    let mut other_property = resolving_capabilities();
-    other_property["textDocument"]["codeAction"]["resolveSupport"]["properties"] =
+    let mut resolves_only_commands = resolving_capabilities();
+    resolves_only_commands["textDocument"]["codeAction"]["resolveSupport"]["properties"] =
         json!(["command"]);
+    // Edits are only resolved later if the client supports `data` and can resolve `edit`.
     for (capabilities, resolves) in [
         (resolving_capabilities(), true),
         (modern_capabilities(), false),
         (json!({}), false),
         (without("dataSupport"), false),
         (without("resolveSupport"), false),
-        (other_property, false),
+        (resolves_only_commands, false),
     ] {
         let example = Example::empty();
         let editor = TestEditor::builder(example.root())
@@ -212,9 +229,10 @@ fn the_server_announces_its_kinds_of_code_actions() {
 
 #[test]
 fn the_edit_of_a_fix_is_computed_when_the_user_chooses_it() {
+    // For comparison, list the actions for a client that receives edits right away.
     let (_example, mut editor) = start(modern_capabilities());
     let at = editor.locate(MAIN, IN_KMS_ALIAS);
-    let whole = editor.code_actions(MAIN, at, None);
+    let with_edits = editor.code_actions(MAIN, at, None);
     editor.finish();
 
     let (example, mut editor) = start(resolving_capabilities());
@@ -222,9 +240,10 @@ fn the_edit_of_a_fix_is_computed_when_the_user_chooses_it() {
     let sent = editor.diagnostics(MAIN).list.clone();
     let context = json!({ "diagnostics": [sent[0]] });
     let mut offered = editor.code_actions_with(MAIN, at, context);
-    assert_eq!(titles(&offered), titles(&whole));
+    assert_eq!(titles(&offered), titles(&with_edits));
     let offered = offered.remove(0);
     assert_eq!(offered.get("edit"), None);
+    // The data that identifies the action stays small.
     assert!(offered["data"].to_string().len() < 500);
 
     let chosen = editor.request("codeAction/resolve", offered.clone());
@@ -242,7 +261,7 @@ fn the_edit_of_a_fix_is_computed_when_the_user_chooses_it() {
 }
 
 #[test]
-fn a_fix_is_refused_after_the_text_changed() {
+fn resolving_a_fix_fails_after_the_document_has_changed() {
     let (example, mut editor) = start(resolving_capabilities());
     let at = editor.locate(MAIN, IN_KMS_ALIAS);
     editor.open(MAIN);
@@ -267,6 +286,7 @@ fn a_fix_is_refused_after_the_text_changed() {
     editor.open_with(MAIN, &format!("{}# below\n", example.read(MAIN)));
     let refused = editor.request_error("codeAction/resolve", offered);
     assert_eq!(refused, error_code::CONTENT_MODIFIED);
+    // So is an action whose `data` the server didn't produce.
     for data in [json!(null), json!([1]), json!({ "uri": "untitled:a" })] {
         let other = json!({ "title": "x", "kind": "quickfix", "data": data });
         let refused = editor.request_error("codeAction/resolve", other);
@@ -276,15 +296,16 @@ fn a_fix_is_refused_after_the_text_changed() {
 }
 
 #[test]
-fn a_fix_is_refused_after_its_finding_disappeared() {
+fn resolving_a_fix_fails_after_its_finding_has_disappeared() {
     const STORAGE: &str = "live/account/storage.tf";
     let (example, mut editor) = start(resolving_capabilities());
     let offered = editor.code_actions_at(STORAGE, "res$0ource").remove(0);
     assert_eq!(offered["kind"], "quickfix");
-    let state = example.read(LEGACY_STATE);
+    // The bucket is a duplicate of one in `live/legacy`, until that stack's state names another.
+    let legacy_state = example.read(LEGACY_STATE);
     example.replace(
         LEGACY_STATE,
-        state.replace(UPLOADS, "arn:aws-cn:s3:::another-bucket"),
+        legacy_state.replace(UPLOADS, "arn:aws-cn:s3:::another-bucket"),
     );
     editor.expect_diagnostics(&example_diagnostics_without(&UPLOADS_FILES));
     let refused = editor.request_error("codeAction/resolve", offered);
@@ -317,6 +338,7 @@ fn fix_all_applies_every_safe_fix_of_a_file() {
             .capabilities(capabilities)
             .start();
         let misspelled = editor.range_at(FILE, "\"gantrycd:resource-identity-relam\"");
+        // The action's own kind and each of its ancestors select it.
         for only in ["source.fixAll.gantrycd", "source.fixAll", "source", ""] {
             let actions = editor.code_actions(FILE, FILE_START, Some(&[only]));
             let [action] = &actions[..] else {
@@ -332,6 +354,7 @@ fn fix_all_applies_every_safe_fix_of_a_file() {
             let edit = json!({ "range": misspelled, "newText": new_text });
             assert_eq!(*edits, json!([edit]));
         }
+        // Unrelated or more specific kinds don't.
         for only in [
             &["source.fixAll.eslint"][..],
             &["source.organizeImports"],
@@ -340,28 +363,27 @@ fn fix_all_applies_every_safe_fix_of_a_file() {
         ] {
             assert_eq!(
                 editor.code_actions(FILE, FILE_START, Some(only)),
-                [json!(null); 0]
+                NO_ACTIONS
             );
         }
         // The action is only offered when asked for by kind, so it doesn't show up in menus.
-        assert_eq!(
-            editor.code_actions(FILE, FILE_START, None),
-            [json!(null); 0]
-        );
+        assert_eq!(editor.code_actions(FILE, FILE_START, None), NO_ACTIONS);
         // This file has only fixes that need a decision from the user.
         let at = editor.locate(MAIN, BEFORE_KMS_ALIAS);
         let fixes = editor.code_actions(MAIN, at, Some(&["source.fixAll"]));
-        assert_eq!(fixes, [json!(null); 0]);
+        assert_eq!(fixes, NO_ACTIONS);
         editor.finish();
     }
 }
 
-/// The editor plugins request this kind of code action for their "ignore all" command.
+/// The kind of code action that adds an ignore comment to every resource that the realm in
+/// `default_tags` doesn't reach. The editor plugins request it for their "ignore all" command.
 const IGNORE_UNREACHED: &str = "source.ignoreUnreached.gantrycd";
 
 #[test]
 fn ignore_unreached_action_covers_every_resource_that_default_tags_do_not_reach() {
     let (_example, mut editor) = start(modern_capabilities());
+    // `default_tags` don't apply to autoscaling groups. `WORKERS` has one, and this adds a second.
     editor.open(WORKERS);
     let second_group = "resource \"aws_autoscaling_group\" \"spare\" {}\n";
     editor.prepend(WORKERS, second_group);
@@ -443,12 +465,13 @@ fn no_fixes_are_offered_in_installed_modules() {
     let arn = r#""arn": "arn:aws:sqs:eu-west-1:111122223333:q""#;
     example.write("terraform.tfstate", state(queue, arn));
     let mut editor = modern_editor(&example).start();
+    // The hover shows that the file is analyzed, yet its misspelled key has no fix or diagnostic.
     editor.open(INSTALLED);
     let (text, _) = read_hover(&mut editor, INSTALLED, "res$0ource");
     assert!(text.starts_with("Identity "), "{text}");
     for only in [None, Some(&["source"][..]), Some(&["quickfix"][..])] {
         let actions = editor.code_actions(INSTALLED, WHOLE_FILE, only);
-        assert_eq!(actions, [json!(null); 0]);
+        assert_eq!(actions, NO_ACTIONS);
     }
     editor.expect_diagnostics("");
     editor.finish();

@@ -1,4 +1,8 @@
-//! Tests for shutdown, and for invalid, canceled and concurrent messages.
+//! Tests for shutdown, and for invalid, canceled and concurrent messages. As LSP specifies, the
+//! server exits with 0 after a `shutdown` request, and with 1 without one.
+//!
+//! The tests use a copy of `tests/example`, and most send a hover request. In the example, `MAIN`
+//! is `emulators/alice/main.tf`, whose `KMS_ALIAS` is a duplicate of the alias in `emulators/bob`.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{Hold, TestEditor, error_code};
@@ -24,6 +28,7 @@ fn the_server_exits_when_its_input_closes() {
     editor.connection.close_input();
     assert_eq!(editor.connection.wait_for_exit(), Some(1));
 
+    // The same happens before `initialize`.
     let example = Example::empty();
     let mut editor = TestEditor::builder(example.root()).spawn();
     editor.connection.close_input();
@@ -32,19 +37,19 @@ fn the_server_exits_when_its_input_closes() {
 
 #[test]
 fn pending_requests_do_not_delay_the_exit() {
-    for hangs_up in [true, false] {
+    for closes_input in [true, false] {
         let example = Example::copy();
         let mut editor = TestEditor::builder(example.root()).spawn();
         editor.request("initialize", editor.initialize_params());
         // The server analyzes nothing before `initialized`, so this request stays pending.
         let params = editor.params_at(MAIN, KMS_ALIAS);
-        let asked = editor.send_request("textDocument/hover", params);
-        assert!(!editor.is_answered(asked));
-        if hangs_up {
+        let pending = editor.send_request("textDocument/hover", params);
+        assert!(!editor.is_answered(pending));
+        if closes_input {
             editor.connection.close_input();
         } else {
             editor.notify("exit", json!(null));
-            let cancelled = editor.wait_for_answer(asked);
+            let cancelled = editor.wait_for_answer(pending);
             assert_eq!(cancelled["error"]["code"], error_code::REQUEST_CANCELLED);
         }
         assert_eq!(editor.connection.wait_for_exit(), Some(1));
@@ -58,8 +63,10 @@ fn invalid_messages_are_logged_and_skipped() {
         &b"{ this is no JSON"[..],
         b"",
         b"\xff\xfe\x00",
+        // These are valid JSON, but not messages.
         b"[]",
         b"\"exit\"",
+        // Deep nesting must not overflow the stack.
         "[".repeat(100_000).as_bytes(),
     ] {
         editor.connection.send(body);
@@ -69,6 +76,7 @@ fn invalid_messages_are_logged_and_skipped() {
             "{message}"
         );
     }
+    // An unknown or malformed request receives an error response.
     assert_eq!(
         editor.request_error("gantrycd/noSuchThing", json!({})),
         error_code::METHOD_NOT_FOUND
@@ -77,6 +85,7 @@ fn invalid_messages_are_logged_and_skipped() {
         editor.request_error("textDocument/hover", json!({ "position": 1 })),
         error_code::INVALID_PARAMS
     );
+    // An unknown or malformed notification is dropped, and the server keeps working.
     editor.notify("$/noSuchThing", json!({}));
     editor.notify("textDocument/didOpen", json!({ "textDocument": 1 }));
     assert!(editor.hover_at(MAIN, KMS_ALIAS).is_some());
@@ -85,10 +94,11 @@ fn invalid_messages_are_logged_and_skipped() {
 }
 
 #[test]
-fn a_request_can_be_cancelled() {
+fn cancelled_request_receives_exactly_one_response() {
     let (_example, mut editor) = start(modern_capabilities());
     let params = editor.params_at(MAIN, KMS_ALIAS);
-    // A request waits until the server has read the changed files, which the hold prevents.
+    // Keep the hover pending: it waits until the server has read the changed file, and
+    // `Hold::Pauses` stops the debounce delay before that read from ending.
     editor.hold(Hold::Pauses);
     editor.report_files(&[MAIN]);
     let waiting = editor.send_request("textDocument/hover", params.clone());
@@ -113,12 +123,12 @@ fn a_request_can_be_cancelled() {
 fn many_parallel_requests_are_answered() {
     let (_example, mut editor) = start(modern_capabilities());
     editor.open(MAIN);
-    let mut asked = Vec::new();
+    let mut request_ids = Vec::new();
     for _ in 0..100 {
         let params = editor.params_at(MAIN, KMS_ALIAS);
-        asked.push(editor.send_request("textDocument/hover", params));
+        request_ids.push(editor.send_request("textDocument/hover", params));
     }
-    for id in asked {
+    for id in request_ids {
         let answer = editor.answer(id).unwrap();
         assert!(answer.is_object(), "{answer}");
     }
@@ -133,11 +143,13 @@ fn results_match_the_final_text_after_many_quick_edits() {
     for _ in 2..=60 {
         editor.prepend(MAIN, "\n");
     }
-    let pushed = editor.diagnostics(MAIN);
-    assert_eq!(pushed.version, Some(60));
+    let published = editor.diagnostics(MAIN);
+    assert_eq!(published.version, Some(60));
     assert!(
-        pushed.to_string().contains("duplicate-identity 64:0-64:30"),
-        "{pushed}"
+        published
+            .to_string()
+            .contains("duplicate-identity 64:0-64:30"),
+        "{published}"
     );
     let (_, at) = read_hover(&mut editor, MAIN, KMS_ALIAS);
     assert_eq!(at, editor.range_at(MAIN, KMS_ALIAS));

@@ -1,5 +1,8 @@
 //! Tests how the server handles `gantrycd.hcl` and the editor's settings, mostly by changing the
-//! severity of the duplicates in a copy of `tests/example`.
+//! severity of the duplicates in a copy of `tests/example`, which are errors by default.
+//!
+//! `editor.configure` sends `workspace/didChangeConfiguration`. `$0` marks the cursor in a snippet
+//! of a file, and diagnostics are written as `SEVERITY CODE RANGE`.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::{FileEvents, TestEditor, range, uri};
@@ -11,7 +14,7 @@ use super::{
     modern_editor, read_hover, start, start_watching, titles,
 };
 
-const SETTINGS: &str = "gantrycd.hcl";
+const GANTRYCD_HCL: &str = "gantrycd.hcl";
 
 /// The files of the example that contain a duplicate.
 const DUPLICATES: [&str; 4] = [
@@ -20,6 +23,10 @@ const DUPLICATES: [&str; 4] = [
     "live/account/storage.tf",
     "live/legacy/main.tf",
 ];
+
+/// The same files, split by their top-level directory.
+const EMULATOR_DUPLICATES: [&str; 2] = [DUPLICATES[0], DUPLICATES[1]];
+const LIVE_DUPLICATES: [&str; 2] = [DUPLICATES[2], DUPLICATES[3]];
 
 /// Returns [`EXAMPLE_DIAGNOSTICS`] with a different severity for the duplicates.
 fn example_with_severity(severity: &str) -> String {
@@ -48,42 +55,46 @@ fn gantrycd_hcl_supports_diagnostics_quick_fixes_and_hover() {
           syntax = "hint"
         }
     "#};
-    editor.open_with(SETTINGS, text);
-    let pushed = editor.diagnostics(SETTINGS);
-    assert_eq!(pushed.to_string(), "  error workspace-file 1:2-1:19\n");
+    editor.open_with(GANTRYCD_HCL, text);
+    let published = editor.diagnostics(GANTRYCD_HCL);
+    assert_eq!(published.to_string(), "  error workspace-file 1:2-1:19\n");
     assert_eq!(
-        pushed.list[0]["message"],
+        published.list[0]["message"],
         indoc! {"
             Unknown check `duplicate-identty`
             it is ignored
             help: did you mean `duplicate-identity`?"}
     );
-    let in_typo = editor.locate(SETTINGS, "dup$0licate-identty");
-    let actions = editor.code_actions(SETTINGS, in_typo, Some(&["quickfix"]));
+    let in_typo = editor.locate(GANTRYCD_HCL, "dup$0licate-identty");
+    let actions = editor.code_actions(GANTRYCD_HCL, in_typo, Some(&["quickfix"]));
     assert_eq!(
         titles(&actions),
         ["Change `duplicate-identty` to `duplicate-identity`"]
     );
     let change = &actions[0]["edit"]["documentChanges"][0];
-    assert_eq!(change["textDocument"]["uri"], uri(&example.path(SETTINGS)));
-    let typo = editor.range_at(SETTINGS, "duplicate-identty");
+    assert_eq!(
+        change["textDocument"]["uri"],
+        uri(&example.path(GANTRYCD_HCL))
+    );
+    let typo = editor.range_at(GANTRYCD_HCL, "duplicate-identty");
     let edit = json!({ "range": typo, "newText": "duplicate-identity" });
     assert_eq!(change["edits"], json!([edit]));
 
-    let (shown, at) = read_hover(&mut editor, SETTINGS, "sy$0ntax");
+    // A known check and the block each have a hover, but the misspelled check doesn't.
+    let (shown, at) = read_hover(&mut editor, GANTRYCD_HCL, "sy$0ntax");
     let here = format!(
         "Severity `hint`, set [here]({}#L3)",
-        uri(&example.path(SETTINGS))
+        uri(&example.path(GANTRYCD_HCL))
     );
     assert!(shown.starts_with(&here), "{shown}");
-    assert_eq!(at, editor.range_at(SETTINGS, "syntax"));
-    let (shown, at) = read_hover(&mut editor, SETTINGS, "$0checks");
+    assert_eq!(at, editor.range_at(GANTRYCD_HCL, "syntax"));
+    let (shown, at) = read_hover(&mut editor, GANTRYCD_HCL, "$0checks");
     assert!(
         shown.starts_with("Changes the severity of individual checks"),
         "{shown}"
     );
-    assert_eq!(at, editor.range_at(SETTINGS, "checks"));
-    assert_eq!(editor.hover_at(SETTINGS, "dup$0licate-identty"), None);
+    assert_eq!(at, editor.range_at(GANTRYCD_HCL, "checks"));
+    assert_eq!(editor.hover_at(GANTRYCD_HCL, "dup$0licate-identty"), None);
     editor.finish();
 }
 
@@ -94,7 +105,7 @@ fn gantrycd_hcl_completes_severities_check_codes_and_stack_names() {
     capabilities["general"] = json!({});
     let (_example, mut editor) = start(capabilities);
     editor.open_with(
-        SETTINGS,
+        GANTRYCD_HCL,
         indoc! {r#"
             checks {
               /* é😀 */ syntax = "h"
@@ -103,7 +114,7 @@ fn gantrycd_hcl_completes_severities_check_codes_and_stack_names() {
         "#},
     );
 
-    let list = editor.complete_at(SETTINGS, r#""h$0""#);
+    let list = editor.complete_at(GANTRYCD_HCL, r#""h$0""#);
     assert_eq!(list["isIncomplete"], false);
     let items = list["items"].as_array().unwrap();
     let labels: Vec<_> = items.iter().map(|it| &it["label"]).collect();
@@ -113,10 +124,11 @@ fn gantrycd_hcl_completes_severities_check_codes_and_stack_names() {
     assert_eq!(items[1]["textEdit"], edit);
     assert_eq!(items[1]["documentation"]["kind"], "markdown");
 
-    let list = editor.complete_at(SETTINGS, "du$0");
+    // Check codes are offered as keys, except for those that are already set.
+    let list = editor.complete_at(GANTRYCD_HCL, "du$0");
     let items = list["items"].as_array().unwrap();
     let duplicate = items.iter().find(|it| it["label"] == "duplicate-in-stack");
-    let typed = editor.range_at(SETTINGS, "du");
+    let typed = editor.range_at(GANTRYCD_HCL, "du");
     let edit = json!({ "range": typed, "newText": "duplicate-in-stack" });
     assert_eq!(duplicate.unwrap()["textEdit"], edit);
     assert!(
@@ -124,8 +136,8 @@ fn gantrycd_hcl_completes_severities_check_codes_and_stack_names() {
         "already set"
     );
 
-    editor.set_text(SETTINGS, r#"stack """#);
-    let list = editor.complete_at(SETTINGS, r#"stack "$0""#);
+    editor.set_text(GANTRYCD_HCL, r#"stack """#);
+    let list = editor.complete_at(GANTRYCD_HCL, r#"stack "$0""#);
     let items = list["items"].as_array().unwrap();
     let labels: Vec<_> = items
         .iter()
@@ -133,6 +145,7 @@ fn gantrycd_hcl_completes_severities_check_codes_and_stack_names() {
         .collect();
     assert!(labels.contains(&"live/account"), "{labels:?}");
 
+    // None of this is offered in a Terraform file or in a missing file.
     assert_eq!(editor.complete_at(MAIN, IN_KMS_ALIAS), json!(null));
     assert_eq!(editor.complete("no-such-file.tf", 0, 0), json!(null));
     editor.finish();
@@ -142,7 +155,7 @@ fn gantrycd_hcl_completes_severities_check_codes_and_stack_names() {
 fn unsaved_changes_to_gantrycd_hcl_take_effect_immediately() {
     let (_example, mut editor) = start(modern_capabilities());
     editor.open_with(
-        SETTINGS,
+        GANTRYCD_HCL,
         indoc! {r#"
             checks {
               duplicate-identity = "hint"
@@ -150,12 +163,12 @@ fn unsaved_changes_to_gantrycd_hcl_take_effect_immediately() {
         "#},
     );
     expect_duplicates(&mut editor, &DUPLICATES, "hint");
-    editor.replace(SETTINGS, "hint", "off");
+    editor.replace(GANTRYCD_HCL, "hint", "off");
     expect_duplicates(&mut editor, &DUPLICATES, "off");
     let exclude = r#"{ exclude = ["live/legacy/**"] }"#;
-    editor.replace(SETTINGS, r#""off""#, exclude);
+    editor.replace(GANTRYCD_HCL, r#""off""#, exclude);
     editor.expect_diagnostics(&example_diagnostics_without(&["live/legacy/main.tf"]));
-    editor.close(SETTINGS);
+    editor.close(GANTRYCD_HCL);
     editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
     editor.finish();
 }
@@ -169,11 +182,11 @@ fn changes_to_gantrycd_hcl_on_disk_take_effect() {
               duplicate-identity = "hint"
             }
         "#};
-        example.replace(SETTINGS, text);
-        editor.report_files(&[SETTINGS]);
+        example.replace(GANTRYCD_HCL, text);
+        editor.report_files(&[GANTRYCD_HCL]);
         editor.expect_diagnostics(&example_with_severity("hint"));
-        example.remove(SETTINGS);
-        editor.report_files(&[SETTINGS]);
+        example.remove(GANTRYCD_HCL);
+        editor.report_files(&[GANTRYCD_HCL]);
         editor.expect_diagnostics(EXAMPLE_DIAGNOSTICS);
         editor.finish();
     }
@@ -182,6 +195,7 @@ fn changes_to_gantrycd_hcl_on_disk_take_effect() {
 #[test]
 fn settings_in_initialization_options_take_effect() {
     let settings = json!({ "checks": { "duplicate-identity": "warning" } });
+    // The settings work with or without the enclosing `gantrycd` section.
     for options in [settings.clone(), json!({ "gantrycd": settings })] {
         let example = Example::copy();
         let mut editor = modern_editor(&example).settings(options).start();
@@ -194,6 +208,7 @@ fn settings_in_initialization_options_take_effect() {
 fn changed_editor_settings_take_effect_and_override_gantrycd_hcl() {
     let (example, mut editor) = start(modern_capabilities());
     let checks = |severity: &str| json!({ "checks": { "duplicate-identity": severity } });
+    // Sections for other tools are ignored, even if they would be invalid.
     editor.configure(json!({ "gantrycd": checks("warning"), "other": { "checks": 7 } }));
     expect_duplicates(&mut editor, &DUPLICATES, "warning");
     editor.configure(checks("hint"));
@@ -202,31 +217,33 @@ fn changed_editor_settings_take_effect_and_override_gantrycd_hcl() {
     editor.take_all();
     editor.configure(checks("hint"));
     editor.assert_silent();
+    // Empty settings restore the default.
     editor.configure(json!({ "gantrycd": {} }));
     expect_duplicates(&mut editor, &DUPLICATES, "error");
 
     // The editor's severity overrides the one in `gantrycd.hcl`, but the file's `exclude` still
-    // applies to the last two duplicates, which are under `live`.
+    // applies.
     let file = indoc! {r#"
         checks {
           duplicate-identity = { severity = "hint", exclude = ["live/**"] }
         }
     "#};
-    editor.open_with(SETTINGS, file);
-    expect_duplicates(&mut editor, &DUPLICATES[..2], "hint");
-    expect_duplicates(&mut editor, &DUPLICATES[2..], "off");
+    editor.open_with(GANTRYCD_HCL, file);
+    expect_duplicates(&mut editor, &EMULATOR_DUPLICATES, "hint");
+    expect_duplicates(&mut editor, &LIVE_DUPLICATES, "off");
     editor.configure(checks("warning"));
-    expect_duplicates(&mut editor, &DUPLICATES[..2], "warning");
-    expect_duplicates(&mut editor, &DUPLICATES[2..], "off");
-    let (shown, _) = read_hover(&mut editor, SETTINGS, "dup$0licate-identity");
-    let here = uri(&example.path(SETTINGS));
+    expect_duplicates(&mut editor, &EMULATOR_DUPLICATES, "warning");
+    expect_duplicates(&mut editor, &LIVE_DUPLICATES, "off");
+    let (shown, _) = read_hover(&mut editor, GANTRYCD_HCL, "dup$0licate-identity");
+    let here = uri(&example.path(GANTRYCD_HCL));
     let expected = format!(
         "Severity `warning`, set in your editor settings  \n\
          Not reported in `live/**`, set [here]({here}#L2)"
     );
     assert!(shown.starts_with(&expected), "{shown}");
+    // Without editor settings, the file's severity applies again.
     editor.configure(json!(null));
-    expect_duplicates(&mut editor, &DUPLICATES[..2], "hint");
+    expect_duplicates(&mut editor, &EMULATOR_DUPLICATES, "hint");
     assert_eq!(editor.take_notices(), [""; 0]);
     editor.finish();
 }
@@ -239,6 +256,7 @@ fn invalid_editor_settings_are_reported_once_and_the_others_apply() {
         "malformed-relm": "off",
         "syntax": { "exclude": "sandbox" },
     }, "colour": "red" });
+    // Send the settings twice, to verify that the notice isn't repeated.
     for _ in 0..2 {
         editor.configure(json!({ "gantrycd": settings }));
     }
@@ -254,6 +272,7 @@ fn invalid_editor_settings_are_reported_once_and_the_others_apply() {
     assert_eq!(editor.take_notices(), [notice]);
     editor.finish();
 
+    // Invalid initialization options are reported too.
     let example = Example::copy();
     let mut editor = modern_editor(&example)
         .settings(json!({ "colour": "red" }))
@@ -265,6 +284,8 @@ fn invalid_editor_settings_are_reported_once_and_the_others_apply() {
 
 #[test]
 fn the_server_requests_settings_if_the_client_supports_it() {
+    // The test responds to the server's `workspace/configuration` requests itself: `leave_open`
+    // turns off the automatic response, and `answer_question` sends one.
     let mut capabilities = modern_capabilities();
     capabilities["workspace"]["configuration"] = json!(true);
     capabilities["workspace"]["didChangeConfiguration"] = json!({ "dynamicRegistration": true });
@@ -281,18 +302,19 @@ fn the_server_requests_settings_if_the_client_supports_it() {
     });
     assert_eq!(registered.len(), 1);
     // When the client has no settings, the initialization options still apply.
-    let asked = editor.answer_question("workspace/configuration", json!([null]));
-    assert_eq!(asked, json!({ "items": [{ "section": "gantrycd" }] }));
+    let request = editor.answer_question("workspace/configuration", json!([null]));
+    assert_eq!(request, json!({ "items": [{ "section": "gantrycd" }] }));
     editor.expect_diagnostics(&example_with_severity("information"));
 
-    let answer = |severity: &str| json!([{ "checks": { "duplicate-identity": severity } }]);
+    let response = |severity: &str| json!([{ "checks": { "duplicate-identity": severity } }]);
+    // A notification without our settings makes the server request them.
     for (changed, severity) in [
         (json!(null), "warning"),
         (json!({}), "hint"),
         (json!({ "other": 1 }), "off"),
     ] {
         editor.configure(changed);
-        editor.answer_question("workspace/configuration", answer(severity));
+        editor.answer_question("workspace/configuration", response(severity));
         expect_duplicates(&mut editor, &DUPLICATES, severity);
     }
 
@@ -301,7 +323,7 @@ fn the_server_requests_settings_if_the_client_supports_it() {
     assert_eq!(editor.open_questions("workspace/configuration").len(), 1);
     editor.configure(json!({ "gantrycd": { "checks": { "duplicate-identity": "hint" } } }));
     expect_duplicates(&mut editor, &DUPLICATES, "hint");
-    editor.answer_question("workspace/configuration", answer("warning"));
+    editor.answer_question("workspace/configuration", response("warning"));
     expect_duplicates(&mut editor, &DUPLICATES, "hint");
     editor.configure(json!({ "gantrycd": { "checks": { "duplicate-identity": "error" } } }));
     expect_duplicates(&mut editor, &DUPLICATES, "error");
@@ -322,12 +344,14 @@ fn variables_can_be_set_in_editor_settings() {
     "#};
     example.write("main.tf", realm);
     let mut editor = modern_editor(&example).start();
+    // The stack is analyzed, but nothing is reported while the realm is unknown.
     assert!(editor.hover_at("main.tf", "$0provider").is_some());
     editor.expect_diagnostics("");
+    // A space makes the realm malformed. The finding is on the variable that supplies it.
     editor.configure(json!({ "variables": { "realm": "a b" } }));
-    let pushed = editor.diagnostics("main.tf");
+    let published = editor.diagnostics("main.tf");
     assert_eq!(
-        pushed.to_string().lines().next(),
+        published.to_string().lines().next(),
         Some("  error malformed-realm 0:0-0:16")
     );
     editor.configure(json!({ "variables": { "realm": "ab" } }));
