@@ -1,6 +1,8 @@
 //! Tests for `gantrycd-ls refresh`, which downloads each stack's state and caches a subset of it in
-//! `.gantrycd/state`. Some tests use real Terraform and OpenTofu. This file provides [`World`],
-//! whose fake `tofu` can fail in many ways.
+//! `.gantrycd/state`.
+//!
+//! The tests are in the submodules, and some use real Terraform and OpenTofu. This file provides
+//! their shared fixture, [`World`], whose fake `tofu` can fail in many ways.
 
 #![cfg(unix)]
 
@@ -43,8 +45,9 @@ use gantrycd_support::tools::wait_until;
 use indoc::indoc;
 use serde_json::Value;
 
-/// A test workspace whose state is served by a fake `tofu`.
+/// A repository whose state is served by a fake `tofu`.
 struct World {
+    /// The repository, in a temporary directory.
     workspace: Example,
     /// Everything that isn't in the repository: the fake `tofu`, its inputs and the user's cache.
     outside: Example,
@@ -58,33 +61,41 @@ struct Run {
     err: String,
 }
 
-/// A fake `tofu` that logs its calls and prints the stack's state. The file `does/STACK`, with `_`
-/// in place of `/`, selects one of the other behaviors in the second `case`.
+/// A fake `tofu` that logs its calls and prints the stack's state, unless [`World::set_behavior`]
+/// has selected another arm of the second `case`. [`World::new`] replaces `@OUTSIDE@` and
+/// `@REPOSITORY@` with the paths of its two directories.
 const FAKE_TOFU: &str = r#"#!/bin/sh
-world=WORLD
-name=$(printf '%s' "${PWD#"$world_root"}" | sed 's|^/||; s|/|_|g')
-echo "$name|$*|$TF_WORKSPACE|$TF_IN_AUTOMATION|$TF_INPUT" >> "$world/asked"
+world=@OUTSIDE@
+# The stack's path in the repository, with underscores for slashes.
+name=$(printf '%s' "${PWD#"@REPOSITORY@"}" | sed 's|^/||; s|/|_|g')
+echo "$name|$*|$TF_WORKSPACE|$TF_IN_AUTOMATION|$TF_INPUT" >> "$world/calls"
 case "$1" in
   workspace) cat "$world/workspaces"; exit 0 ;;
   providers) cat "$world/schemas.json"; exit 0 ;;
 esac
 state="$world/states/$name.json"
-case "$(cat "$world/does/$name" 2>/dev/null)" in
+case "$(cat "$world/behaviors/$name" 2>/dev/null)" in
   hang) sleep 1000 ;;
+  # Prints 30 MB of noise before the error.
   flood) head -c 30000000 /dev/zero | tr '\0' 'x' >&2; echo >&2; echo 'Error: flooded' >&2; exit 1 ;;
   half) head -c 200 "$state" ;;
   half-and-fail) head -c 200 "$state"; echo 'Error: the connection broke' >&2; exit 1 ;;
   secrets) echo "Error: no, password=$(cat "$world/secret") is not it" >&2; exit 1 ;;
   fail) echo 'Error: it broke' >&2; exit 3 ;;
+  # Leaves a child process running.
   fork) sleep 1000 & cat "$state" ;;
   fork-and-hang) sleep 1000 & sleep 1000 ;;
+  # Ignores the signals that ask it to stop.
   deaf) trap '' TERM INT HUP; while :; do sleep 1; done ;;
   uninitialised) echo 'Error: Backend initialization required, please run "tofu init"' >&2; exit 1 ;;
   denied) echo 'Error: AccessDenied: Access Denied' >&2; exit 1 ;;
   locked) echo 'Error: Error acquiring the state lock' >&2; exit 1 ;;
+  # Prints no state, as for a stack that was never applied.
   nothing) ;;
+  # Copies the state to the files that CI wrappers and debug logging write to.
   wrapper) tee -a "${GITHUB_OUTPUT:?}" $GITHUB_ENV $GITHUB_PATH $GITHUB_STATE $GITHUB_STEP_SUMMARY \
     $TF_LOG_PATH $TF_TEMP_LOG_PATH < "$state" ;;
+  # Waits until as many calls have begun as the file `parallelism` says.
   slow) echo begin >> "$world/work"; sleep 0.1
     until [ "$(grep -c begin "$world/work")" -ge "$(cat "$world/parallelism")" ]; do sleep 0.1; done
     cat "$state"; echo end >> "$world/work" ;;
@@ -94,15 +105,16 @@ esac
 
 impl World {
     /// Creates the given stacks, each with an `s3` backend and a bucket of its own. The fake `tofu`
-    /// lists the Terraform workspaces `default` and `dev` until a test rewrites `workspaces`.
+    /// lists the Terraform workspaces `default` and `dev` until a test rewrites the file
+    /// `workspaces` in `outside`.
     fn new(stacks: &[&str]) -> Self {
         let world = Self {
             workspace: Example::empty(),
             outside: Example::empty(),
         };
         let tool = FAKE_TOFU
-            .replace("WORLD", world.outside.root().to_str().unwrap())
-            .replace("$world_root", world.workspace.root().to_str().unwrap());
+            .replace("@OUTSIDE@", world.outside.root().to_str().unwrap())
+            .replace("@REPOSITORY@", world.workspace.root().to_str().unwrap());
         world.outside.write("bin/tofu", tool);
         let executable = fs::Permissions::from_mode(0o755);
         fs::set_permissions(world.outside.path("bin/tofu"), executable).unwrap();
@@ -135,16 +147,16 @@ impl World {
     }
 
     /// Selects one of the behaviors in [`FAKE_TOFU`] for a stack.
-    fn set_behavior(&self, stack: &str, what: &str) {
+    fn set_behavior(&self, stack: &str, behavior: &str) {
         let name = stack.replace('/', "_");
-        self.outside.write(&format!("does/{name}"), what);
+        self.outside.write(&format!("behaviors/{name}"), behavior);
     }
 
     /// Takes the logged `tofu` calls, sorted and formatted as
     /// `STACK|ARGUMENTS|TF_WORKSPACE|TF_IN_AUTOMATION|TF_INPUT`.
     fn take_calls(&self) -> Vec<String> {
-        let log = fs::read_to_string(self.outside.path("asked")).unwrap_or_default();
-        _ = fs::remove_file(self.outside.path("asked"));
+        let log = fs::read_to_string(self.outside.path("calls")).unwrap_or_default();
+        _ = fs::remove_file(self.outside.path("calls"));
         let mut calls: Vec<_> = log.lines().map(str::to_owned).collect();
         calls.sort();
         calls
@@ -152,7 +164,7 @@ impl World {
 
     /// Counts the logged `tofu` calls without taking them.
     fn call_count(&self) -> usize {
-        let log = fs::read_to_string(self.outside.path("asked")).unwrap_or_default();
+        let log = fs::read_to_string(self.outside.path("calls")).unwrap_or_default();
         log.lines().count()
     }
 
@@ -197,21 +209,22 @@ impl World {
             .path(&format!(".gantrycd/state/{stack}.json"))
     }
 
-    /// Fails if any process keeps running in the workspace.
+    /// Fails if any process keeps running in the repository.
     fn expect_no_processes(&self) {
         wait_until("no process is left", || {
             processes_in(self.workspace.root()).is_empty()
         });
     }
 
-    /// Fails if a secret from the state was written to the workspace or the user's cache.
+    /// Fails if a secret from the state was written to the repository or the user's cache.
+    /// Every test state contains [`SECRET`].
     fn expect_no_secrets(&self) {
         let mut scanned = scan_for_secrets(self.workspace.root());
         let cache = self.outside.path("cache");
         if cache.exists() {
             scanned += scan_for_secrets(&cache);
         }
-        assert!(scanned > 2, "only {scanned} files were there to be scanned");
+        assert!(scanned > 2, "the scan is meaningless with {scanned} files");
     }
 }
 
@@ -233,7 +246,7 @@ fn run_binary(command: &mut Command) -> Run {
         err: String::from_utf8(stderr).unwrap(),
     };
     for stream in [&run.out, &run.err] {
-        assert!(!stream.contains(SECRET), "a secret of a state: {stream}");
+        assert!(!stream.contains(SECRET), "a secret was printed: {stream}");
         assert!(!stream.contains("panicked"), "{stream}");
     }
     run
@@ -276,15 +289,15 @@ fn scan_for_secrets(directory: &Path) -> usize {
 /// itself. The list is always empty on systems other than Linux.
 fn processes_in(directory: &Path) -> Vec<String> {
     let processes = fs::read_dir("/proc").into_iter().flatten().flatten();
-    let here = processes.filter(|it| {
+    let in_directory = processes.filter(|it| {
         let cwd = fs::read_link(it.path().join("cwd"));
         cwd.is_ok_and(|it| it.starts_with(directory))
     });
-    let named = here.map(|it| {
+    let commands = in_directory.map(|it| {
         let command = fs::read_to_string(it.path().join("cmdline")).unwrap_or_default();
         command.replace('\0', " ")
     });
-    let server = env!("CARGO_BIN_EXE_gantrycd-ls");
-    let others = named.filter(|it| !it.is_empty() && !it.starts_with(server));
+    let own_binary = env!("CARGO_BIN_EXE_gantrycd-ls");
+    let others = commands.filter(|it| !it.is_empty() && !it.starts_with(own_binary));
     others.collect()
 }

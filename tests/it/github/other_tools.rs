@@ -1,10 +1,15 @@
-//! Tests for repositories whose `.github/settings.yml` was written for another tool, such as
-//! Probot.
+//! Tests for a `.github/settings.yml` that was written for another tool, such as Probot, which uses
+//! the same file name as gantrycd-ls but a different schema.
+//!
+//! A `Sandbox` is a checkout with a settings file, plus the fake GitHub that hosts its repository.
+//! `sandbox.run("plan")` runs `gantrycd-ls github plan`.
 
 use indoc::indoc;
 
 use crate::github::*;
 
+/// Settings for Probot, whose `id`, `type`, `custom_branches` and `protected_branches` we don't
+/// accept.
 const PROBOT: &str = indoc! {"
     environments:
       - name: live
@@ -14,7 +19,7 @@ const PROBOT: &str = indoc! {"
         deployment_branch_policy: { protected_branches: true }
 "};
 
-/// Runs `gantrycd-ls check` in the sandbox's checkout.
+/// Adds an empty Terraform file to the checkout, and runs `gantrycd-ls check` there.
 fn run_check(sandbox: &Sandbox) -> Run {
     sandbox.checkout.write("a/main.tf", "");
     let mut command = Command::new(BINARY);
@@ -25,10 +30,12 @@ fn run_check(sandbox: &Sandbox) -> Run {
 #[test]
 fn check_ignores_a_settings_file_for_another_tool_but_plan_rejects_it() {
     for settings in [
+        // These use keys that only other tools accept.
         PROBOT,
         "environments: [{ name: a, reviewers: [{ id: 7, type: User }] }]",
         "environments: [{ name: a, deployment_branch_policy: { protected_branches: true } }]",
         "_extends: .github\nenvironments: [{ name: a }]",
+        // These have neither `variables` nor `environments`, so even invalid YAML is ignored.
         "validator: { pattern: x }",
         "extends: base",
         "unknown: !tag 1",
@@ -37,16 +44,20 @@ fn check_ignores_a_settings_file_for_another_tool_but_plan_rejects_it() {
         let sandbox = Sandbox::new(YAML, settings);
         let checked = run_check(&sandbox);
         assert_eq!(checked.code, 0, "{settings}: {checked:?}");
+        // `plan` exits with an error before it contacts GitHub.
         let planned = sandbox.run("plan");
         assert_eq!((planned.code, planned.requests.len()), (2, 0), "{settings}");
     }
 }
 
 #[test]
-fn check_finds_mistakes_next_to_the_sections_of_other_tools() {
+fn check_reports_mistakes_in_a_settings_file_that_has_our_sections() {
     for settings in [
+        // `wait_timer` is misspelled.
         "labels: []\nenvironments: [{ name: a, wait_timr: 1 }]",
+        // `variables` is misspelled.
         "environments: []\nvarables: []",
+        // A syntax error comes before one of our sections.
         "labels: ]\nvariables: []",
     ] {
         assert_eq!(
@@ -66,6 +77,7 @@ fn hcl_settings_can_coexist_with_a_yaml_file_for_another_tool() {
         sandbox.succeed("apply --yes");
     }
     assert_eq!(sandbox.repository().variables, variables("A=1"));
+    // Once the YAML file has one of our sections, it is unclear which file to use.
     sandbox.checkout.write(YAML, "variables: []");
     sandbox.run("plan").assert_fails(2, "two settings files");
 }

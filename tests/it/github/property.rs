@@ -1,6 +1,9 @@
-//! Property tests for `github apply` and `github export`, using random repositories and settings
-//! files. Each `declare` function generates part of a file, and updates a model of the repository
-//! to what applying that part should produce.
+//! Property tests on a fake GitHub: `github apply` must change exactly what a random settings file
+//! asks for, and applying the result of `github export` must recreate a random repository.
+//!
+//! Each `declare` function generates part of a settings file. It also updates `current`, a model of
+//! the repository on GitHub, to what applying that part should produce. To *prune* is to delete
+//! whatever the file doesn't list.
 
 use gantrycd_support::random::Random;
 use gantrycd_support::tools::full_or;
@@ -26,7 +29,10 @@ fn subset<T: Copy>(random: &mut Random, all: &[T]) -> Vec<T> {
 
 /// Generates a list of variables, and applies it to `current`.
 fn declare_variables(random: &mut Random, current: &mut Variables, prune: bool) -> Value {
-    current.retain(|_, _| !prune);
+    if prune {
+        current.clear();
+    }
+    // GitHub stores variable names in uppercase.
     let items = subset(random, &["C", "a", "_B1"]).into_iter().map(|name| {
         let value = random.pick(VALUES);
         current.insert(name.to_uppercase(), value.to_owned());
@@ -39,6 +45,7 @@ fn declare_variables(random: &mut Random, current: &mut Variables, prune: bool) 
 fn declare_environment(random: &mut Random, current: &mut Environment, prune: bool) -> Value {
     let mut item = json!({});
     if coin_flip(random) {
+        // The last value is just below GitHub's limit of 30 days, in minutes.
         current.wait_timer = [0, 5, 43_199][random.below(3)];
         item["wait_timer"] = current.wait_timer.into();
     }
@@ -46,7 +53,9 @@ fn declare_environment(random: &mut Random, current: &mut Environment, prune: bo
         current.reviewers = subset(random, &[ADA, BOB, PLATFORM_TEAM])
             .into_iter()
             .collect();
+        // Self-review can only be prevented while there are reviewers.
         current.prevent_self_review &= !current.reviewers.is_empty();
+        // Names are case-insensitive, so write them in a different case than GitHub's.
         let reviewers = current.reviewers.iter().map(|id| REVIEWERS[*id]);
         item["reviewers"] = reviewers
             .map(|(kind, name)| json!({ kind.to_lowercase(): name.to_uppercase() }))
@@ -61,6 +70,7 @@ fn declare_environment(random: &mut Random, current: &mut Environment, prune: bo
         item["can_admins_bypass"] = (!current.prevent_bypass).into();
     }
     if coin_flip(random) {
+        // `main` appears twice, so that a list may contain a duplicate.
         let [branches, tags] = [(); 2].map(|()| subset(random, &["v/*", "main", "main"]));
         let patterns = branches.iter().map(|name| format!("branch {name}"));
         let patterns = patterns.chain(tags.iter().map(|name| format!("tag {name}")));
@@ -79,8 +89,8 @@ fn declare_environment(random: &mut Random, current: &mut Environment, prune: bo
     item
 }
 
-/// Generates the sections of a settings file, and applies them to `current` as `apply` would with
-/// the command-line `option`.
+/// Generates the sections of a settings file as names and values, and applies them to `current`.
+/// `option` is the option passed to `apply`: `--prune`, `--no-prune` or empty.
 fn declare(
     random: &mut Random,
     current: &mut Repository,
@@ -91,11 +101,13 @@ fn declare(
         if random.below(4) == 0 {
             continue;
         }
-        let flag = coin_flip(random);
-        let prune = option == "--prune" || (flag && option != "--no-prune");
+        // A section can ask for pruning, but the command line takes precedence.
+        let file_prunes = coin_flip(random);
+        let prune = option == "--prune" || (file_prunes && option != "--no-prune");
         let items = if section == "variables" {
             declare_variables(random, &mut current.variables, prune)
         } else {
+            // GitHub treats the first two names as equal, and the third needs escaping in a URL.
             let names = [random.pick(&["cafe", "Café "]), "a/b ?#%", "10"];
             let names = Vec::from_iter(names.into_iter().filter(|_| random.below(4) > 0));
             current
@@ -109,7 +121,7 @@ fn declare(
         };
         sections.push((
             section,
-            if flag {
+            if file_prunes {
                 json!({ "prune": true, "items": items })
             } else {
                 items
@@ -146,6 +158,7 @@ fn random_sandbox(random: &mut Random, option: &str) -> (Sandbox, Repository) {
     (sandbox, after)
 }
 
+/// Builds a repository by applying two random settings files to an empty one.
 fn random_repository(random: &mut Random) -> Repository {
     let mut repository = Repository::default();
     declare(random, &mut repository, "--no-prune");
@@ -155,10 +168,12 @@ fn random_repository(random: &mut Random) -> Repository {
 
 #[test]
 fn apply_changes_exactly_the_managed_settings_and_leaves_an_empty_plan() {
+    // There are 120 seeds if the slow tests are on, and 3 otherwise.
     for seed in 0..full_or(120, 3) {
         let random = &mut Random(seed);
         let option = random.pick(&["", "", "--prune", "--no-prune"]);
         let (sandbox, expected) = random_sandbox(random, option);
+        // This applies the file, and asserts that a second `apply` has nothing left to do.
         sandbox.converge(option);
         assert_eq!(*sandbox.repository(), expected, "seed {seed}");
     }
@@ -177,6 +192,7 @@ fn applying_a_file_updated_by_export_recreates_the_repository() {
             *sandbox.repository() = random_repository(random);
         }
         sandbox.succeed("export --write --prune");
+        // Empty the repository on GitHub, so that `apply` has to recreate everything.
         let mut exported = std::mem::take(&mut *sandbox.repository());
         sandbox.succeed("apply --yes");
         for (key, environment) in &mut exported.environments {

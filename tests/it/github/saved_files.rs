@@ -1,4 +1,8 @@
 //! Tests for GitHub settings files that are saved with Windows encodings and line endings.
+//!
+//! A `Sandbox` is a checkout with a settings file, plus the fake GitHub that hosts its repository.
+//! `sandbox.succeed` runs a `gantrycd-ls github` command that must exit with 0, which for `plan
+//! --detailed-exitcode` means that the file matches GitHub.
 
 use indoc::indoc;
 
@@ -11,13 +15,15 @@ fn utf16(text: &str) -> Vec<u8> {
 }
 
 #[test]
-fn an_export_in_utf16_is_read_and_updated() {
+fn export_updates_a_utf16_file_without_changing_its_encoding() {
     for (path, command) in [(HCL, "export"), (YAML, "export --format yaml")] {
         let sandbox = Sandbox::new(path, "");
         sandbox.repository().variables = variables("A=1");
+        // Save the export as Windows PowerShell's `>` would.
         let exported = sandbox.succeed(command).out.replace('\n', "\r\n");
         sandbox.checkout.write(path, utf16(&exported));
         sandbox.succeed("plan --prune --detailed-exitcode");
+        // Updating the file changes only the value, and keeps the encoding and line endings.
         sandbox.repository().variables = variables("A=2");
         sandbox.succeed("export --write");
         let updated = std::fs::read(sandbox.checkout.path(path)).unwrap();
@@ -26,7 +32,7 @@ fn an_export_in_utf16_is_read_and_updated() {
 }
 
 #[test]
-fn a_file_in_another_encoding_is_refused() {
+fn latin1_settings_file_is_rejected() {
     let sandbox = Sandbox::new(HCL, "");
     let latin1 = b"variables = [{ name = \"A\", value = \"\xe9\" }]\n";
     sandbox.checkout.write(HCL, latin1);
@@ -65,6 +71,7 @@ fn multi_line_values_do_not_depend_on_the_line_endings_of_the_checkout() {
     for (path, text) in [(HCL, hcl), (YAML, yaml)] {
         let sandbox = Sandbox::new(path, text);
         sandbox.succeed("apply --yes");
+        // Checking out the same file with CRLF line endings leaves nothing to apply.
         sandbox.checkout.write(path, text.replace('\n', "\r\n"));
         sandbox.succeed("plan --detailed-exitcode");
     }

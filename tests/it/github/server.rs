@@ -14,6 +14,7 @@ use serde_json::{Value, json};
 
 use crate::github::fake::FakeGithub;
 
+/// An HTTP request that the server has received.
 #[derive(Clone, Debug)]
 pub struct Request {
     pub method: String,
@@ -21,7 +22,9 @@ pub struct Request {
     pub path: String,
     /// The headers, with lowercase names.
     pub headers: Vec<(String, String)>,
+    /// The JSON body, or null if there is none.
     pub body: Value,
+    /// When the request arrived.
     pub time: Instant,
 }
 
@@ -36,6 +39,7 @@ impl Request {
 #[derive(Clone, Debug)]
 pub struct Response {
     status: u16,
+    /// Extra header lines, each ending in CRLF.
     headers: String,
     body: Value,
 }
@@ -73,9 +77,11 @@ pub enum Fault {
     Race,
 }
 
-/// Chooses the fault for a request, given its zero-based number within the run.
+/// Chooses the fault for a request, if any. The number says how many requests the current
+/// `gantrycd-ls` command sent before it.
 type FaultRule = Box<dyn Fn(usize, &Request) -> Option<Fault> + Send>;
 
+/// The data that a test shares with the server's threads.
 #[derive(Default)]
 pub struct ServerState {
     pub github: FakeGithub,
@@ -83,6 +89,7 @@ pub struct ServerState {
     pub faults: Option<FaultRule>,
 }
 
+/// An HTTP server on a free loopback port, which stops when it is dropped.
 pub struct Server {
     pub url: String,
     state: Arc<Mutex<ServerState>>,
@@ -93,6 +100,7 @@ impl Server {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let state = Arc::default();
+        // The listener only holds a weak reference, so it can tell when the server was dropped.
         let shared = Arc::downgrade(&state);
         thread::spawn(move || {
             while let (Ok((stream, _)), Some(state)) = (listener.accept(), shared.upgrade()) {
@@ -125,7 +133,7 @@ fn serve(mut stream: &TcpStream, state: &Mutex<ServerState>) {
             .as_ref()
             .and_then(|rule| rule(state.requests.len(), &request));
         state.requests.push(request.clone());
-        let first = match &fault {
+        let first_response = match &fault {
             Some(Fault::Reject(response)) => response.clone(),
             _ => state.github.respond(&request),
         };
@@ -137,7 +145,7 @@ fn serve(mut stream: &TcpStream, state: &Mutex<ServerState>) {
             Some(Fault::Disconnect) => return,
             Some(Fault::Silence) => continue,
             Some(Fault::Race) => state.github.respond(&request),
-            _ => first,
+            _ => first_response,
         };
         let body = if status == 204 {
             String::new()
@@ -145,14 +153,17 @@ fn serve(mut stream: &TcpStream, state: &Mutex<ServerState>) {
             body.to_string()
         };
         let length = body.len();
+        // Clients ignore the reason phrase, so `X` serves for every status.
         let text =
             format!("HTTP/1.1 {status} X\r\n{headers}content-length: {length}\r\n\r\n{body}");
         _ = stream.write_all(text.as_bytes());
     }
 }
 
+/// Reads the next request, or returns `None` if the client has closed the connection.
 fn read_request(reader: &mut BufReader<&TcpStream>) -> Option<Request> {
     let mut head = String::new();
+    // Read up to the blank line that ends the headers.
     while reader.read_line(&mut head).ok()? > "\r\n".len() {}
     let mut headers = [httparse::EMPTY_HEADER; 32];
     let mut parsed = httparse::Request::new(&mut headers);

@@ -1,5 +1,8 @@
-//! Uses real Terraform and OpenTofu to test that the `backend_config` setting selects the same
-//! state as a pipeline's `init` command.
+//! Tests that `refresh` fetches the same state that a CI pipeline uses, when the pipeline passes
+//! the state's location to `terraform init` with `-backend-config`.
+//!
+//! `gantrycd-ls init` derives the `backend_config` setting from the workflow. The test compares the
+//! result with what real Terraform and OpenTofu make of the same options, using a mock S3 bucket.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{StateBucket, isolated_command, state};
@@ -9,11 +12,13 @@ use serde_json::Value;
 
 use crate::refresh::run_binary;
 
-/// The pipeline's `init` options. Later ones take precedence, so `common.hcl` overrides the first
-/// `bucket`, and the last option overrides the `key` in that file.
+/// The pipeline's `terraform init` options. Later ones take precedence, so `common.hcl` overrides
+/// the first `bucket`, and the last option overrides the `key` in that file.
 const OPTIONS: &str = "-backend-config=bucket=replaced -backend-config=../common.hcl \
                        -backend-config=key=${{ matrix.env }}/${{ matrix.dir }}.tfstate";
 
+/// A GitHub Actions workflow that applies two directories to two environments. [`OPTIONS`] replaces
+/// the word `OPTIONS`.
 const WORKFLOW: &str = indoc! {"
     jobs:
       apply:
@@ -26,36 +31,41 @@ const WORKFLOW: &str = indoc! {"
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn settings_generated_by_init_fetch_the_same_state_as_the_pipeline() {
+fn backend_config_derived_from_a_workflow_fetches_the_same_state_as_the_pipeline() {
     with_each_tool(compare_with_pipeline);
 }
 
 /// Runs `gantrycd-ls init` and `refresh` in one copy of a repository and the workflow's `terraform
 /// init` in another, and asserts that both arrive at the same bucket and key.
 fn compare_with_pipeline(tool: Tool) {
+    // `file` and `block` are the keys in `common.hcl` and the backend block, which must lose. Each
+    // state's lineage is its key.
     let keys = ["dev/app.tfstate", "prod/net.tfstate", "file", "block"];
     let bucket = StateBucket::start(keys.map(|key| (key, state(key, 1))).into());
     let [pipeline, clone] = [Example::empty(), Example::empty()];
-    for world in [&pipeline, &clone] {
+    for copy in [&pipeline, &clone] {
         let backend = bucket.backend("block").replace(r#"bucket = "states""#, "");
-        world.write("live/app/main.tf", &backend);
-        world.write("live/net/main.tf", &backend);
-        world.write("live/common.hcl", "bucket = \"states\"\nkey = \"file\"\n");
-        world.write(
+        copy.write("live/app/main.tf", &backend);
+        copy.write("live/net/main.tf", &backend);
+        copy.write("live/common.hcl", "bucket = \"states\"\nkey = \"file\"\n");
+        copy.write(
             ".github/workflows/apply.yml",
             WORKFLOW.replace("OPTIONS", OPTIONS),
         );
-        world.write(".git/HEAD", "");
-        world.write("tool.tfrc", "");
+        copy.write(".git/HEAD", "");
+        // An empty CLI configuration for Terraform or OpenTofu.
+        copy.write("tool.tfrc", "");
     }
     let run = |arguments| run_binary(&mut isolated_command(tool, &clone, arguments));
-    let proposed = run("init");
+    let generated = run("init");
     let settings = clone.read("gantrycd.hcl");
+    // The matrix values become placeholders. `{directory:-1}` is the last part of the path.
     assert!(
         settings.contains("\"{environment}/{directory:-1}.tfstate\""),
         "{settings}"
     );
-    assert!(!(settings + &proposed.out).contains("hunter2"));
+    // The workflow's token is neither saved nor printed.
+    assert!(!(settings + &generated.out).contains("hunter2"));
     let refreshed = run("refresh live/app@dev live/net@prod");
     assert_eq!(refreshed.code, Some(0), "{refreshed:?}");
 
@@ -69,18 +79,20 @@ fn compare_with_pipeline(tool: Tool) {
         );
         let directory = pipeline.path(&format!("live/{name}"));
         tool.run(&directory, &init, &[("AWS_EC2_METADATA_DISABLED", "true")]);
+        // `terraform init` records the backend arguments that it ended up with.
         let record = pipeline.read(&format!("live/{name}/.terraform/terraform.tfstate"));
         let record: Value = serde_json::from_str(&record).unwrap();
         let [bucket, key] =
             ["bucket", "key"].map(|it| record["backend"]["config"][it].as_str().unwrap());
 
-        let inventory = clone.read(&format!(".gantrycd/state/live/{name}@{environment}.json"));
+        // The cached state names the location that it came from.
+        let cached = clone.read(&format!(".gantrycd/state/live/{name}@{environment}.json"));
         assert!(
-            inventory.contains(&format!("\"s3:{bucket}/{key}\"")),
-            "{inventory}"
+            cached.contains(&format!("\"s3:{bucket}/{key}\"")),
+            "{cached}"
         );
-        let inventory: Value = serde_json::from_str(&inventory).unwrap();
-        assert_eq!(inventory["state"]["lineage"], key);
+        let cached: Value = serde_json::from_str(&cached).unwrap();
+        assert_eq!(cached["state"]["lineage"], key);
     }
     assert_eq!(bucket.0.take_writes(), [""; 0]);
 }

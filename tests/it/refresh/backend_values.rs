@@ -1,5 +1,8 @@
-//! Uses real Terraform and OpenTofu to test backends whose arguments come from variables or the
-//! environment, or have changed since the last `init`.
+//! Tests that `refresh` never caches the wrong state for a backend whose arguments come from
+//! variables or the environment, or have changed since the last `terraform init`.
+//!
+//! Most tests use real Terraform or OpenTofu with a mock `http` backend. `clone` is the repository
+//! that `refresh` runs in.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{StateBucket, isolated_command, state};
@@ -17,7 +20,7 @@ fn lineage(stack: &str) -> String {
 }
 
 /// Starts an `http` backend with state for the stacks `a` and `b`. Neither needs a provider, which
-/// `init` would download.
+/// `terraform init` would download.
 fn start_server(tool: Tool) -> StateServer {
     tool.require();
     let (pipeline, server) = (Example::empty(), StateServer::start());
@@ -46,6 +49,7 @@ fn refresh(
     arguments: &str,
     variables: &[(&str, &str)],
 ) -> Vec<String> {
+    // An empty CLI configuration for Terraform or OpenTofu.
     clone.write("tool.tfrc", "");
     let mut command = isolated_command(tool, clone, &format!("refresh {arguments}"));
     command.envs(StateServer::credentials());
@@ -60,15 +64,16 @@ fn init(tool: Tool, clone: &Example, stack: &str, variables: &[(&str, &str)]) {
 
 /// Whether the state cached for `stack` is its own rather than the other stack's.
 fn has_own_state(clone: &Example, stack: &str) -> bool {
-    let inventory = clone.read(&format!(".gantrycd/state/{stack}.json"));
-    inventory.contains(&lineage(stack))
+    let cached = clone.read(&format!(".gantrycd/state/{stack}.json"));
+    cached.contains(&lineage(stack))
 }
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn gitlab_managed_state_is_never_cached_for_another_stack() {
+fn state_selected_by_tf_http_address_is_never_cached_for_another_stack() {
     with_each_tool(|tool| {
         let (clone, server) = (Example::empty(), start_server(tool));
+        // GitLab recommends an empty backend block, with the address in `TF_HTTP_ADDRESS`.
         for name in ["a", "b"] {
             clone.write(&format!("{name}/main.tf"), http_backend(""));
             init(
@@ -86,15 +91,16 @@ fn gitlab_managed_state_is_never_cached_for_another_stack() {
             assert!(messages.iter().all(|it| it.contains("`backend_config`")));
             assert!(!clone.path(".gantrycd/state").exists());
         }
+        // Naming a single stack says which one the variable is meant for.
         assert_eq!(
             refresh(tool, &clone, "b", &variables),
             [format!("b: {FETCHED}")]
         );
-        // Only `a` still lacks state, but the variable isn't meant for it.
+        // Only `a` still lacks state, but it must not receive the state already cached for `b`.
         refresh(tool, &clone, "--changed", &variables);
         refresh(tool, &clone, "a", &variables);
         assert!(!clone.path(".gantrycd/state/a.json").exists());
-        // Nor is it if `a` is the only stack left without an address of its own.
+        // `a` is also refused when the variable holds the address that the settings give to `b`.
         std::fs::remove_dir_all(clone.path(".gantrycd")).unwrap();
         let address = server.address("b");
         let settings = formatdoc! {r#"
@@ -106,6 +112,7 @@ fn gitlab_managed_state_is_never_cached_for_another_stack() {
         refresh(tool, &clone, "--all", &variables);
         assert!(has_own_state(&clone, "b") && !clone.path(".gantrycd/state/a.json").exists());
 
+        // Give every stack its own address. `{directory:-1}` is the last part of its path.
         let address = server.address("{directory:-1}");
         let settings = formatdoc! {r#"
             stack "*" {{
@@ -119,11 +126,12 @@ fn gitlab_managed_state_is_never_cached_for_another_stack() {
 }
 
 #[test]
-fn an_address_variable_is_only_refused_if_several_stacks_rely_on_it() {
+fn state_address_from_the_environment_is_refused_if_several_stacks_rely_on_it() {
     for (kind, variable, argument) in [
         ("http", "TF_HTTP_ADDRESS", "address"),
         ("pg", "PG_SCHEMA_NAME", "schema_name"),
     ] {
+        // A repository with two stacks and a fake `tofu`.
         let world = World::new(&["a", "b"]);
         let backend = formatdoc! {r#"
             terraform {{
@@ -137,18 +145,21 @@ fn an_address_variable_is_only_refused_if_several_stacks_rely_on_it() {
             let messages = run_binary(command.env(variable, value)).stack_messages();
             messages.iter().filter(|it| it.contains(variable)).count()
         };
+        // Both stacks are refused, unless the variable is empty.
         assert_eq!([count_refusals("x"), count_refusals("")], [2, 0]);
-        // The last `init` in `b` received the address as an argument.
+        // Once `terraform init` has recorded an address for `b`, only `a` relies on the variable.
         let record =
             serde_json::json!({ "backend": { "type": kind, "config": { argument: "b" } } });
-        (world.workspace).write("b/.terraform/terraform.tfstate", record.to_string());
+        world
+            .workspace
+            .write("b/.terraform/terraform.tfstate", record.to_string());
         assert_eq!(count_refusals("x"), 0);
     }
 }
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn a_backend_with_known_locals_and_variables_is_fetched() {
+fn state_is_fetched_if_the_backend_uses_locals_or_variables_with_known_values() {
     let tool = Tool::OpenTofu;
     let (clone, server) = (Example::empty(), start_server(tool));
     let local = formatdoc! {"
@@ -180,6 +191,7 @@ fn a_backend_with_known_locals_and_variables_is_fetched() {
     assert_eq!(refresh(tool, &clone, "--all", &[]), expected);
     assert!(has_own_state(&clone, "a") && has_own_state(&clone, "b"));
 
+    // The result is the same after the user has initialized `b`.
     init(
         tool,
         &clone,
@@ -191,11 +203,12 @@ fn a_backend_with_known_locals_and_variables_is_fetched() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn backend_variable_passed_only_to_init_is_refused_until_set_in_variables() {
+fn refresh_fails_if_a_backend_variable_was_only_passed_to_tofu_init() {
     let tool = Tool::OpenTofu;
     let server = start_server(tool);
     let backend = http_backend(&format!(r#"address = "{}""#, server.address("${var.name}")));
     let variables = [("TF_CLI_ARGS_init", "-var=name=a")];
+    // The default would select the state of `b`, which must not be fetched either.
     for default in ["", r#"default = "b""#] {
         let clone = Example::empty();
         clone.write(
@@ -204,6 +217,7 @@ fn backend_variable_passed_only_to_init_is_refused_until_set_in_variables() {
         );
         init(tool, &clone, "a", &variables);
         for variables in [&variables[..], &[]] {
+            // Another `tofu init` wouldn't help, so the message points to the `variables` setting.
             let message = refresh(tool, &clone, "a", variables).concat();
             assert!(message.contains("`variables`"), "{message}");
             assert!(!message.contains("run `tofu init`"), "{message}");
@@ -217,7 +231,7 @@ fn backend_variable_passed_only_to_init_is_refused_until_set_in_variables() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn backend_edit_after_init_blocks_refresh_only_if_it_may_select_other_state() {
+fn backend_edit_since_tofu_init_blocks_refresh_only_if_it_moves_the_state() {
     let tool = Tool::OpenTofu;
     tool.require();
     let bucket = StateBucket::start(["a", "b"].map(|key| (key, state(key, 1))).into());
@@ -228,9 +242,10 @@ fn backend_edit_after_init_blocks_refresh_only_if_it_may_select_other_state() {
     clone.write("a/main.tf", &backend);
     init(tool, &clone, "a", &[("AWS_EC2_METADATA_DISABLED", "true")]);
     let endpoint = format!("http://{}", bucket.0.host);
-    // State is read directly only if the environment confirms the endpoint.
+    // The result is the same whether or not the environment confirms the backend's endpoint.
     for variables in [&[][..], &[("AWS_ENDPOINT_URL_S3", &*endpoint)]] {
         for (old, new, is_fetched) in [
+            // Adding, changing or removing these arguments leaves the state where it is.
             (
                 "max_retries",
                 "use_lockfile = true\nencrypt = true\nmax_retries",
@@ -238,6 +253,7 @@ fn backend_edit_after_init_blocks_refresh_only_if_it_may_select_other_state() {
             ),
             ("max_retries = 1", "max_retries = 2", true),
             ("max_retries = 1", "", true),
+            // It is now unclear whether the stack's state is at the old key or the new one.
             (r#"key = "a""#, r#"key = "b""#, false),
         ] {
             clone.write("a/main.tf", backend.replace(old, new));

@@ -1,5 +1,9 @@
-//! Tests that `check` notices when state in `.gantrycd` is refreshed or edited, even though the
-//! user's cache holds a copy of its resource instances.
+//! Tests that `check` never uses a stale copy of a stack's state. `refresh` caches state in the
+//! repository's `.gantrycd` directory, and `check` keeps a parsed copy of it in the user's cache
+//! directory.
+//!
+//! A `World` is a repository whose stacks each manage a bucket of their own, plus a fake `tofu`
+//! that prints their state.
 
 use std::fs;
 
@@ -7,13 +11,13 @@ use gantrycd_support::states;
 
 use crate::refresh::{World, arn, run_binary};
 
-/// Whether `check` reports a duplicate. Also asserts that the user's cache doesn't affect the
-/// output.
+/// Whether `check` reports a duplicate. Also asserts that the output is the same with and without
+/// the parsed copies.
 fn has_duplicate(world: &World) -> bool {
     let arguments = ["check", "--format", "json"];
-    let fresh = run_binary(world.command(&arguments).env("GANTRYCD_LS_NO_CACHE", "1"));
-    assert_eq!(world.run(&arguments).out, fresh.out);
-    fresh.out.contains("duplicate-identity")
+    let uncached = run_binary(world.command(&arguments).env("GANTRYCD_LS_NO_CACHE", "1"));
+    assert_eq!(world.run(&arguments).out, uncached.out);
+    uncached.out.contains("duplicate-identity")
 }
 
 #[test]
@@ -21,6 +25,7 @@ fn check_notices_when_cached_state_is_refreshed_or_edited() {
     let world = World::new(&["a", "b"]);
     world.run(&["refresh", "--all"]);
     assert!(!has_duplicate(&world));
+    // `check` has now saved its parsed copies.
     assert!(world.outside.path("cache/gantrycd-ls/states").is_dir());
 
     // Now `b` manages the bucket of `a`, but its state has the same serial and length as before.
@@ -28,10 +33,11 @@ fn check_notices_when_cached_state_is_refreshed_or_edited() {
     world.run(&["refresh", "--all", "--force"]);
     assert!(has_duplicate(&world));
 
-    // A manual edit invalidates the file's checksum.
-    let inventory = fs::read_to_string(world.cached_path("b")).unwrap();
-    let (header, rows) = inventory.split_once('\n').unwrap();
-    let edited = format!("{header}\n{}", rows.replace(&arn("a"), &arn("c")));
+    // A manual edit no longer matches the checksum in the file's first line, so the state is
+    // ignored and the duplicate disappears.
+    let cached = fs::read_to_string(world.cached_path("b")).unwrap();
+    let (header, resources) = cached.split_once('\n').unwrap();
+    let edited = format!("{header}\n{}", resources.replace(&arn("a"), &arn("c")));
     fs::write(world.cached_path("b"), edited).unwrap();
     assert!(world.run(&["check"]).out.contains("[unreadable-state]"));
     assert!(!has_duplicate(&world));

@@ -1,5 +1,7 @@
 //! Tests for refreshing HCP Terraform workspaces, using real Terraform and OpenTofu and a mock API.
-//! The stack for workspace `NAME` of the directory `DIR` is called `DIR@NAME`.
+//!
+//! If a directory `DIR` can use several workspaces, each is a stack of its own, called `DIR@NAME`.
+//! Each workspace's state has a different serial, which shows whose state a stack received.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{ReadOnlyServer, init, isolated_command, state};
@@ -50,15 +52,15 @@ fn read_api(host: &str, path: &str, query: &str) -> Option<String> {
 }
 
 /// A repository whose stacks store their state in the mock API.
-struct Service {
+struct CloudRepository {
     tool: Tool,
-    world: Example,
+    files: Example,
     server: ReadOnlyServer,
 }
 
-impl Service {
+impl CloudRepository {
     fn start(tool: Tool) -> Self {
-        let (world, server) = (Example::empty(), ReadOnlyServer::start(read_api));
+        let (files, server) = (Example::empty(), ReadOnlyServer::start(read_api));
         let host = &server.host;
         // Bypass service discovery, which requires TLS.
         let settings = formatdoc! {r#"
@@ -69,11 +71,12 @@ impl Service {
               }}
             }}
         "#};
-        world.write("tool.tfrc", settings);
-        world.write("gantrycd.hcl", "");
+        // `tool.tfrc` is the CLI configuration file of Terraform or OpenTofu.
+        files.write("tool.tfrc", settings);
+        files.write("gantrycd.hcl", "");
         Self {
             tool,
-            world,
+            files,
             server,
         }
     }
@@ -81,12 +84,12 @@ impl Service {
     /// Forces `refresh` to run `state pull` instead of calling the API itself, by adding a CLI
     /// setting in a syntax that only Terraform and OpenTofu can read.
     fn force_state_pull(&self) {
-        let settings = self.world.read("tool.tfrc") + "\"disable_checkpoint\" = true\n";
-        self.world.write("tool.tfrc", settings);
+        let settings = self.files.read("tool.tfrc") + "\"disable_checkpoint\" = true\n";
+        self.files.write("tool.tfrc", settings);
     }
 
-    /// Writes a stack with a `cloud` or `backend "remote"` block that contains `workspaces`, and
-    /// initializes it with the workspace `selected`.
+    /// Writes a stack whose `block` (`cloud` or `backend "remote"`) contains the HCL `workspaces`,
+    /// and runs `terraform init` there with the workspace `selected`.
     fn add_stack(&self, stack: &str, block: &str, workspaces: &str, selected: &str) {
         let text = formatdoc! {r#"
             terraform {{
@@ -98,15 +101,15 @@ impl Service {
               }}
             }}
         "#, self.server.host};
-        self.world.write(&format!("{stack}/main.tf"), text);
-        init(self.tool, &self.world, stack, selected);
+        self.files.write(&format!("{stack}/main.tf"), text);
+        init(self.tool, &self.files, stack, selected);
     }
 
-    /// Runs `refresh` with `TF_WORKSPACE` set to `variable`, and asserts that it wrote nothing to
-    /// the API.
-    fn refresh(&self, arguments: &str, variable: Option<&str>) -> Run {
-        let mut command = isolated_command(self.tool, &self.world, &format!("refresh {arguments}"));
-        let run = run_binary(command.envs(variable.map(|name| ("TF_WORKSPACE", name))));
+    /// Runs `refresh` with `TF_WORKSPACE` set to `tf_workspace`, and asserts that it wrote nothing
+    /// to the API.
+    fn refresh(&self, arguments: &str, tf_workspace: Option<&str>) -> Run {
+        let mut command = isolated_command(self.tool, &self.files, &format!("refresh {arguments}"));
+        let run = run_binary(command.envs(tf_workspace.map(|name| ("TF_WORKSPACE", name))));
         assert_eq!(self.server.take_writes(), [""; 0], "{arguments}");
         run
     }
@@ -114,25 +117,26 @@ impl Service {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn tags_or_prefix_fetch_every_matching_workspace_as_its_own_stack() {
+fn each_workspace_matching_tags_or_a_prefix_is_fetched_as_its_own_stack() {
     with_each_tool(|tool| {
-        let service = Service::start(tool);
+        let repository = CloudRepository::start(tool);
         let remote = r#"backend "remote""#;
-        service.add_stack("one", "cloud", r#"workspaces { tags = ["one"] }"#, "solo");
-        service.add_stack(
+        repository.add_stack("one", "cloud", r#"workspaces { tags = ["one"] }"#, "solo");
+        repository.add_stack(
             "two",
             "cloud",
             r#"workspaces { tags = ["two"] }"#,
             "app-dev",
         );
-        service.add_stack("prefix", remote, r#"workspaces { prefix = "app-" }"#, "dev");
+        repository.add_stack("prefix", remote, r#"workspaces { prefix = "app-" }"#, "dev");
         let check = || {
             run_binary(&mut isolated_command(
                 tool,
-                &service.world,
+                &repository.files,
                 "check --require-states",
             ))
         };
+        // Exit code 2 means that some state hasn't been fetched.
         assert_eq!(check().code, Some(2));
         // The second and third runs start with cached state.
         for (arguments, uses_state_pull) in [
@@ -141,10 +145,10 @@ fn tags_or_prefix_fetch_every_matching_workspace_as_its_own_stack() {
             ("--all --all-workspaces", true),
         ] {
             if uses_state_pull {
-                service.force_state_pull();
+                repository.force_state_pull();
             }
             assert_eq!(
-                service.refresh(arguments, None).stack_messages(),
+                repository.refresh(arguments, None).stack_messages(),
                 [
                     "one@solo: 1 resource, serial 0",
                     "prefix@dev: 1 resource, serial 1",
@@ -157,23 +161,23 @@ fn tags_or_prefix_fetch_every_matching_workspace_as_its_own_stack() {
         }
         assert!(!check().err.contains("no readable state"));
 
-        // State imported under the plain stack name is deleted only if the same lineage has been
-        // fetched under a workspace's name.
-        for (lineage, stays) in [("solo", false), ("other", true)] {
-            let world = &service.world;
-            world.write("old.json", state(lineage, 0));
+        // State that was imported as `one` is deleted if it has the same lineage as `one@solo`,
+        // since its resources would look like duplicates. Any other state is kept, with a note.
+        for (lineage, is_kept) in [("solo", false), ("other", true)] {
+            let files = &repository.files;
+            files.write("old.json", state(lineage, 0));
             run_binary(&mut isolated_command(
                 tool,
-                world,
+                files,
                 "import-state one old.json",
             ));
-            let path = world.path(".gantrycd/state/one.json");
+            let path = files.path(".gantrycd/state/one.json");
             assert!(path.exists());
-            let run = service.refresh("one", None);
+            let run = repository.refresh("one", None);
             let has_note = run
                 .err
                 .contains("the cached state of stack `one` is still in use");
-            assert_eq!((path.exists(), has_note), (stays, stays), "{run:?}");
+            assert_eq!((path.exists(), has_note), (is_kept, is_kept), "{run:?}");
         }
     });
 }
@@ -182,68 +186,81 @@ fn tags_or_prefix_fetch_every_matching_workspace_as_its_own_stack() {
 #[ignore = "needs OpenTofu and Terraform"]
 fn workspace_selected_by_name_is_cached_under_the_plain_stack_name() {
     with_each_tool(|tool| {
-        let service = Service::start(tool);
-        service.force_state_pull();
+        let repository = CloudRepository::start(tool);
+        repository.force_state_pull();
         let named = r#"workspaces { name = "solo" }"#;
-        service.add_stack("cloud", "cloud", named, "solo");
-        service.add_stack("remote", r#"backend "remote""#, named, "default");
+        repository.add_stack("cloud", "cloud", named, "solo");
+        repository.add_stack("remote", r#"backend "remote""#, named, "default");
+        // The name in the configuration takes precedence over `TF_WORKSPACE=other`.
         for arguments in ["--all", "--all --all-workspaces"] {
             assert_eq!(
-                service.refresh(arguments, Some("other")).stack_messages(),
+                repository
+                    .refresh(arguments, Some("other"))
+                    .stack_messages(),
                 [
                     "cloud: 1 resource, serial 0",
                     "remote: 1 resource, serial 0"
                 ]
             );
         }
-        // A workspace that was deleted after `init` isn't recreated.
+        // Pretend that the stack was initialized with a workspace that has since been deleted.
+        // `refresh` must fail instead of recreating it.
         for file in ["main.tf", ".terraform/terraform.tfstate"] {
             let path = format!("cloud/{file}");
-            let text = service.world.read(&path).replace("solo", "gone");
-            service.world.write(&path, text);
+            let text = repository.files.read(&path).replace("solo", "gone");
+            repository.files.write(&path, text);
         }
-        service.world.write("cloud/.terraform/environment", "gone");
-        let gone = service.refresh("cloud", None);
+        repository
+            .files
+            .write("cloud/.terraform/environment", "gone");
+        let gone = repository.refresh("cloud", None);
         assert!(gone.err.contains("failed to find workspace"), "{gone:?}");
     });
 }
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn cloud_block_without_workspaces_requires_an_explicit_workspace() {
+fn refresh_asks_for_a_workspace_name_if_the_cloud_block_has_none() {
     with_each_tool(|tool| {
-        let service = Service::start(tool);
-        service.force_state_pull();
-        service.add_stack("a", "cloud", "", "solo");
-        let unnamed = |name: &str| {
+        let repository = CloudRepository::start(tool);
+        repository.force_state_pull();
+        repository.add_stack("a", "cloud", "", "solo");
+        let needs_workspace = |name: &str| {
             format!(
                 "{name}: its `cloud` block doesn't specify a workspace: run `gantrycd-ls refresh \
                  {name}@NAME`"
             )
         };
-        assert_eq!(service.refresh("a", None).stack_messages(), [unnamed("a")]);
-        for (arguments, variable) in [
+        assert_eq!(
+            repository.refresh("a", None).stack_messages(),
+            [needs_workspace("a")]
+        );
+        for (arguments, tf_workspace) in [
             ("a", Some("solo")),
             ("a --workspace solo", None),
+            // Once `a@solo` is cached, it no longer needs to be named.
             ("--all", None),
             ("--all --all-workspaces", None),
         ] {
             assert_eq!(
-                service.refresh(arguments, variable).stack_messages(),
+                repository.refresh(arguments, tf_workspace).stack_messages(),
                 ["a@solo: 1 resource, serial 0"],
                 "{arguments}"
             );
         }
-        assert_eq!(service.refresh("a@misspelt", None).code, Some(1));
+        assert_eq!(repository.refresh("a@misspelt", None).code, Some(1));
 
         // `TF_WORKSPACE` is ignored if two directories need it, since both would receive the same
         // state.
-        service
-            .world
-            .write("b/main.tf", service.world.read("a/main.tf"));
+        repository
+            .files
+            .write("b/main.tf", repository.files.read("a/main.tf"));
         assert_eq!(
-            service.refresh("--all", Some("solo")).stack_messages(),
-            ["a@solo: 1 resource, serial 0".to_owned(), unnamed("b")]
+            repository.refresh("--all", Some("solo")).stack_messages(),
+            [
+                "a@solo: 1 resource, serial 0".to_owned(),
+                needs_workspace("b")
+            ]
         );
     });
 }

@@ -1,6 +1,10 @@
-//! Tests that `refresh` doesn't create state in backends such as `gcs`, where `state pull` creates
-//! a missing `default` state just by reading it. The endpoint here comes from the repository, so
-//! `refresh` doesn't read the backend itself and falls back to Terraform or OpenTofu.
+//! Tests that `refresh` doesn't create state in backends such as `gcs`, where `terraform state
+//! pull` creates a missing `default` state just by reading it. `STACK@NAME` is a stack's Terraform
+//! workspace `NAME`.
+//!
+//! The first two tests use a mock bucket. `refresh` doesn't trust an endpoint that only the
+//! repository names, so it runs real Terraform or OpenTofu instead of reading that bucket itself.
+//! The other tests use a `World`, whose fake `tofu` lists the workspaces `default` and `dev`.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{ReadOnlyServer, init, isolated_command, state};
@@ -10,6 +14,7 @@ use serde_json::{Value, json};
 
 use crate::refresh::{World, run_binary};
 
+/// The states in the bucket, as `STACK/WORKSPACE.tfstate`. Only `net` has none for `default`.
 const OBJECTS: [&str; 4] = [
     "net/prod.tfstate",
     "both/default.tfstate",
@@ -44,6 +49,7 @@ fn add_gcs_stack(world: &Example, bucket: &ReadOnlyServer, stack: &str, prefix: 
     let arguments = [r#"bucket = "bk""#, prefix, &endpoint];
     world.stack(stack).backend("gcs", &arguments).write();
     world.write("gantrycd.hcl", "");
+    // An empty CLI configuration for Terraform or OpenTofu.
     world.write("tool.tfrc", "");
 }
 
@@ -74,6 +80,8 @@ fn refresh_initialized(tool: Tool) {
              `--workspace NAME` or `--all-workspaces`"
         )
     };
+    // Terraform always lists `default`, so it is only known to exist if there is no other
+    // workspace.
     let first = refresh("refresh --all");
     assert_eq!(
         first.stack_messages(),
@@ -106,7 +114,7 @@ fn refresh_initialized(tool: Tool) {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn init_creates_no_state_for_a_named_workspace_or_without_a_prefix() {
+fn init_flag_does_not_create_default_state_when_fetching_a_named_workspace() {
     with_each_tool(refresh_fresh_clone);
 }
 
@@ -120,12 +128,15 @@ fn refresh_fresh_clone(tool: Tool) {
     let run = run_binary(&mut isolated_command(tool, &world, arguments));
     assert_eq!(bucket.take_writes(), [""; 0]);
     let messages = run.stack_messages();
+    // The messages are sorted by stack, and the first is for `both`.
     assert_eq!(messages[1], "net@prod: 1 resource, serial 1");
+    // Without a prefix, the state's location is unknown, so even `--init` can't initialize it.
     let partial = format!(
         "partial: not initialized: run `{} init` in partial, or set `backend_files`",
         tool.name()
     );
     assert!(messages[2].starts_with(&partial), "{messages:#?}");
+    // A misspelled workspace is reported instead of being created.
     assert_eq!(
         messages[3],
         "plain@prd: there is no workspace `prd` in plain: the backend has `default`"
@@ -136,7 +147,8 @@ fn refresh_fresh_clone(tool: Tool) {
 
 #[test]
 fn workspaces_are_listed_first_only_if_state_pull_could_create_state() {
-    for (kind, command) in [
+    for (kind, expected_command) in [
+        // Reading these two backends can create state.
         ("azurerm", "workspace list"),
         ("kubernetes", "workspace list"),
         ("consul", "state pull"),
@@ -156,15 +168,16 @@ fn workspaces_are_listed_first_only_if_state_pull_could_create_state() {
         let imported = world.run(&["import-state", "a", file.to_str().unwrap()]);
         assert_eq!(imported.code, Some(0), "{imported:?}");
         world.run(&["refresh", "a"]);
+        // Each call is logged as `STACK|ARGUMENTS|TF_WORKSPACE|TF_IN_AUTOMATION|TF_INPUT`.
         assert_eq!(
             world.take_calls(),
-            [format!("a|{command} -no-color|default|1|0")]
+            [format!("a|{expected_command} -no-color|default|1|0")]
         );
     }
 }
 
 #[test]
-fn an_empty_default_state_does_not_hide_other_workspaces() {
+fn other_workspaces_are_mentioned_if_the_default_state_is_empty() {
     let world = World::new(&["a"]);
     let backend = indoc! {r#"
         terraform {
@@ -174,6 +187,7 @@ fn an_empty_default_state_does_not_hide_other_workspaces() {
     world.workspace.write("a/main.tf", backend);
     let empty = json!({ "version": 4, "serial": 1, "lineage": "l", "resources": [] });
     world.state("a", &empty);
+    // Cache the state first, so that `default` is known to exist.
     world.run(&["refresh", "a", "--workspace", "default"]);
     let run = world.run(&["refresh", "a"]);
     assert_eq!(run.stack_messages(), ["a: 0 resources, serial 1"]);

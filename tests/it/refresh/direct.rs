@@ -1,5 +1,6 @@
 //! Tests for direct reading, where `refresh` downloads state from the backend without running
-//! Terraform or OpenTofu.
+//! Terraform or OpenTofu. The tests are in the submodules, and this file provides their shared
+//! fixture, [`FreshClone`].
 
 mod answers;
 mod aws;
@@ -31,7 +32,9 @@ use crate::refresh::{Run, run_binary};
 /// An uninitialized repository on a machine without `terraform` or `tofu`. All HTTP requests go to
 /// `gateway`, a proxy that plays the part of the cloud.
 struct FreshClone<'a> {
+    /// The repository, in a temporary directory.
     files: Example,
+    /// The user's home directory. Its `bin` is the only directory on the `PATH`.
     home: Example,
     gateway: &'a Gateway,
 }
@@ -47,17 +50,18 @@ impl<'a> FreshClone<'a> {
         }
     }
 
-    /// Writes a stack with the given `backend` or `cloud` block, in which `;` stands for a newline.
+    /// Writes a stack with the given `backend` or `cloud` block.
     fn add_stack(&self, stack: &str, block: &str) {
         let text = formatdoc! {"
             terraform {{
-              {}
+              {block}
             }}
-        ", block.replace(';', "\n")};
+        "};
         self.files.write(&format!("{stack}/main.tf"), text);
     }
 
-    /// Builds a `gantrycd-ls refresh` command.
+    /// Builds a `gantrycd-ls refresh` command with space-separated `arguments` and extra
+    /// environment `variables`.
     fn command(&self, arguments: &str, variables: &[(&str, &str)]) -> Command {
         self.binary(&format!("refresh {arguments}"), variables)
     }
@@ -107,7 +111,7 @@ impl<'a> FreshClone<'a> {
     }
 
     /// Applies `count` resources to `name`, which is `STACK` or `STACK@WORKSPACE`, and then leaves
-    /// the directory uninitialized again.
+    /// the directory uninitialized again. The resources hold a secret that must never be cached.
     fn apply(&self, tool: Tool, name: &str, count: usize, variables: &[(&str, &str)]) {
         let (stack, workspace) = name.split_once('@').unwrap_or((name, "default"));
         let resources = formatdoc! {r#"

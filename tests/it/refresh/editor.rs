@@ -1,5 +1,9 @@
-//! Tests for refreshing state from an editor, covering progress, cancellation and messages, and
-//! checking that no secrets leak.
+//! Tests for the language server's `gantrycd.refresh` command, which fetches state: its progress
+//! reports, cancellation and messages, and that no secrets leak.
+//!
+//! A `World` is a repository plus a fake `tofu` that prints each stack's state. Every stack's
+//! `main.tf` has an `s3` backend and `aws_s3_bucket.b`. `world.set_behavior` makes `tofu` fail,
+//! hang or print nothing for one stack.
 
 use std::fs;
 use std::time::Duration;
@@ -18,9 +22,9 @@ const EXECUTE: &str = "workspace/executeCommand";
 const INVALID_PARAMS: i64 = -32602;
 const REQUEST_CANCELLED: i64 = -32800;
 
-/// Starts a server that writes a log and a recording. It receives no file events, so it must reload
-/// the state that it fetches by itself.
-fn start(world: &World, options: &Value) -> TestEditor {
+/// Starts a language server with these editor `settings`. It writes a log and a recording of the
+/// session, and receives no file events, so it must reload the state that it fetches by itself.
+fn start(world: &World, settings: &Value) -> TestEditor {
     let log = world.outside.path("log");
     let record = world.outside.path("record");
     let mut command = world.command(&["--log"]);
@@ -28,7 +32,7 @@ fn start(world: &World, options: &Value) -> TestEditor {
     TestEditor::builder(world.workspace.root())
         .command(command)
         .capabilities(json!({ "window": { "workDoneProgress": true } }))
-        .settings(without_data_loss(options.clone()))
+        .settings(without_data_loss(settings.clone()))
         .file_events(FileEvents::Manual)
         .start()
 }
@@ -41,7 +45,7 @@ fn without_data_loss(mut settings: Value) -> Value {
 }
 
 /// Returns the token of the progress report that the server has just created.
-fn take_token(editor: &mut TestEditor) -> Value {
+fn take_progress_token(editor: &mut TestEditor) -> Value {
     let created = editor.take("window/workDoneProgress/create");
     assert_eq!(created.len(), 1, "{created:?}");
     created[0]["token"].clone()
@@ -70,8 +74,9 @@ fn hover_bucket(editor: &mut TestEditor) -> String {
 }
 
 #[test]
-fn refreshed_states_are_used_immediately() {
+fn fetched_state_updates_hovers_and_diagnostics_immediately() {
     let world = World::new(&["a", "b", "c"]);
+    // `a` and `b` manage the same bucket, in states with serial 5, and fetching `c` fails.
     for stack in ["a", "b"] {
         world.state(stack, &bucket("arn:aws:s3:::shared", 5));
     }
@@ -85,15 +90,16 @@ fn refreshed_states_are_used_immediately() {
     );
 
     let result = refresh(&mut editor, json!({ "stacks": "all" }));
-    let token = take_token(&mut editor);
+    let token = take_progress_token(&mut editor);
     let messages = take_progress(&mut editor, &token);
     assert_eq!(messages[0]["title"], "gantrycd: fetching state");
     assert_eq!(messages[0]["cancellable"], true);
     assert_eq!(messages[0]["percentage"], 0);
-    for it in &messages[1..messages.len() - 1] {
+    // The messages between `begin` and `end` count the stacks.
+    for report in &messages[1..messages.len() - 1] {
         assert!(
-            it["message"].as_str().unwrap().ends_with("of 3 stacks"),
-            "{it}"
+            report["message"].as_str().unwrap().ends_with("of 3 stacks"),
+            "{report}"
         );
     }
     let reason = "not initialized: run `tofu init` in c, or set `backend_files` or \
@@ -116,6 +122,7 @@ fn refreshed_states_are_used_immediately() {
         (&json!(2), &json!(false))
     );
     assert_eq!(result["failed"][0]["stack"], "c");
+    // Clients may match on `kind`, so it keeps its British spelling.
     assert_eq!(result["failed"][0]["kind"], "not initialised");
 
     let hover = hover_bucket(&mut editor);
@@ -124,8 +131,8 @@ fn refreshed_states_are_used_immediately() {
         hover.contains("Also managed by [`aws_s3_bucket.b` in stack `b`]"),
         "{hover}"
     );
-    let recorded = "cached less than a minute ago";
-    assert!(hover.contains(recorded), "{hover}");
+    let age = "cached less than a minute ago";
+    assert!(hover.contains(age), "{hover}");
     for file in ["a/main.tf", "b/main.tf"] {
         // The range is that of `resource "aws_s3_bucket" "b"`.
         let found = editor.diagnostics(file).to_string();
@@ -143,12 +150,14 @@ fn refreshed_states_are_used_immediately() {
     );
     assert_eq!(a["state"]["path"], ".gantrycd/state/a.json");
     assert_eq!(a["state"]["is_old"], false);
+    // `cached_at` is a plausible Unix time.
     assert!(a["state"]["cached_at"].as_u64().unwrap() > 1_700_000_000);
     assert_eq!(stacks[2]["state"], json!(null));
     editor.finish();
     world.expect_no_secrets();
-    for written in ["log", "record"] {
-        let written = fs::read_to_string(world.outside.path(written)).unwrap();
+    // The log and the recording cover the command, but not the secret that is in every state.
+    for file in ["log", "record"] {
+        let written = fs::read_to_string(world.outside.path(file)).unwrap();
         assert!(written.contains("executeCommand") && !written.contains("not-a-real-secret"));
     }
 }
@@ -166,9 +175,10 @@ fn a_cancelled_refresh_stops_all_its_processes() {
         world.set_behavior(stack, "fork-and-hang");
     }
     let mut editor = start(&world, &json!(null));
+    // The user can cancel either the progress report or the LSP request.
     for cancels_request in [false, true] {
         let id = start_hanging_refresh(&mut editor, &world, &["a", "b", "c"]);
-        let token = take_token(&mut editor);
+        let token = take_progress_token(&mut editor);
         if cancels_request {
             editor.cancel(id);
         } else {
@@ -196,6 +206,7 @@ fn a_cancelled_refresh_stops_all_its_processes() {
 
 /// Requests a refresh, waits until `tofu` is running for every stack, and returns the request ID.
 fn start_hanging_refresh(editor: &mut TestEditor, world: &World, stacks: &[&str]) -> i64 {
+    // Keep the test editor from waiting for the fetch, which never ends.
     editor.hold(Hold::Network);
     let params = json!({ "command": "gantrycd.refresh", "arguments": [{ "stacks": stacks }] });
     let id = editor.send_request(EXECUTE, params);
@@ -209,11 +220,11 @@ fn start_hanging_refresh(editor: &mut TestEditor, world: &World, stacks: &[&str]
 #[test]
 fn untrusted_workspace_never_runs_tofu() {
     let world = World::new(&["a"]);
-    let on = json!({
+    let settings = json!({
         "trusted": false,
         "gantrycd": { "states": { "refresh_on_save": true, "refresh_interval_minutes": 1 } },
     });
-    let mut editor = start(&world, &on);
+    let mut editor = start(&world, &settings);
     editor.open("a/main.tf");
     let refused = editor.execute("gantrycd.refresh", json!([{ "stacks": "all" }]));
     assert_eq!(
@@ -231,7 +242,7 @@ fn untrusted_workspace_never_runs_tofu() {
 #[test]
 fn states_are_refreshed_on_save_only_if_the_user_enables_it() {
     let world = World::new(&["a", "b"]);
-    // A repository can't enable it.
+    // The setting has no effect in the repository's own `gantrycd.hcl`.
     let file = indoc! {"
         states {
           refresh_on_save = true
@@ -253,11 +264,12 @@ fn states_are_refreshed_on_save_only_if_the_user_enables_it() {
     editor.configure(json!({ "gantrycd": settings }));
     editor.settle();
     editor.save("a/main.tf");
-    let token = take_token(&mut editor);
+    let token = take_progress_token(&mut editor);
     take_progress(&mut editor, &token);
-    let asked = world.take_calls();
+    let calls = world.take_calls();
+    // Each call is logged as `STACK|ARGUMENTS|TF_WORKSPACE|TF_IN_AUTOMATION|TF_INPUT`.
     assert_eq!(
-        asked,
+        calls,
         ["a|state pull -no-color|default|1|0"],
         "only the stack of the saved file is fetched"
     );
@@ -268,10 +280,11 @@ fn states_are_refreshed_on_save_only_if_the_user_enables_it() {
 }
 
 #[test]
-fn invalid_commands_and_arguments_are_refused() {
+fn unknown_command_or_stack_is_rejected_with_invalid_params() {
     let world = World::new(&["a"]);
     let mut editor = start(&world, &json!(null));
     for (command, argument) in [
+        // A string must be a keyword such as `all`.
         ("gantrycd.refresh", json!({ "stacks": "some" })),
         ("gantrycd.refresh", json!({ "stacks": ["nope"] })),
         ("gantrycd.nothing", json!(null)),
@@ -295,6 +308,7 @@ fn invalid_commands_and_arguments_are_refused() {
 #[test]
 fn stack_is_recorded_as_never_applied_only_after_fetching_all_workspaces() {
     let world = World::new(&["a"]);
+    // `tofu` prints no state, and lists the Terraform workspaces `default` and `dev`.
     world.set_behavior("a", "nothing");
     let mut editor = start(&world, &json!(null));
     let mut fetch = |argument: Value| {
@@ -302,6 +316,7 @@ fn stack_is_recorded_as_never_applied_only_after_fetching_all_workspaces() {
         take_message(&mut editor);
         (result, list_stacks(&mut editor)[0].take())
     };
+    // `default` has no state, but the resources might be in `dev`.
     let (result, stack) = fetch(json!({}));
     let message = result["failed"][0]["message"].as_str().unwrap();
     assert!(message.contains("the backend has `dev`"), "{message}");
@@ -315,12 +330,12 @@ fn stack_is_recorded_as_never_applied_only_after_fetching_all_workspaces() {
 #[test]
 fn cached_state_is_used_again_when_a_backend_edit_is_undone() {
     let world = World::new(&["a"]);
-    let text = |key: &str| {
+    let text = |prefix: &str| {
         formatdoc! {r#"
             terraform {{
               backend "gcs" {{
                 bucket = "b"
-                prefix = "{key}"
+                prefix = "{prefix}"
               }}
             }}
         "#}
@@ -330,12 +345,16 @@ fn cached_state_is_used_again_when_a_backend_edit_is_undone() {
     world.run(&["import-state", "a", state.to_str().unwrap()]);
     let mut editor = start(&world, &json!(null));
     editor.open("a/main.tf");
-    for key in ["other", "a"] {
-        editor.set_text("a/main.tf", &text(key));
-        assert_eq!(list_stacks(&mut editor)[0]["state"].is_object(), key == "a");
+    // With another prefix, the cached state is no longer the stack's, and is reported as abandoned.
+    for (prefix, is_original) in [("other", false), ("a", true)] {
+        editor.set_text("a/main.tf", &text(prefix));
+        assert_eq!(
+            list_stacks(&mut editor)[0]["state"].is_object(),
+            is_original
+        );
         let found = editor.diagnostics("a/main.tf");
         let is_abandoned = found.to_string().contains("abandoned-state");
-        assert_eq!(is_abandoned, key != "a", "{found}");
+        assert_eq!(is_abandoned, !is_original, "{found}");
     }
     editor.finish();
 }

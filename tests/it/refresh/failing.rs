@@ -1,6 +1,10 @@
-//! Tests how `refresh` selects stacks and runs a fake `tofu`, and what happens when that fails.
-//! Each failure must produce a clear message, preserve the cached state, leave no process running
-//! and not affect other stacks.
+//! Tests how `refresh` selects stacks and runs `tofu`, and what happens when that fails. Each
+//! failure must produce a clear message, preserve the cached state, leave no process running and
+//! not affect other stacks.
+//!
+//! A `World` is a repository plus a fake `tofu`, which prints a state with two resources for each
+//! stack. It lists the Terraform workspaces `default` and `dev`, unless a test rewrites the file
+//! `workspaces`. `bucket(ARN, SERIAL)` builds such a state.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -14,19 +18,22 @@ use crate::refresh::{World, arn};
 
 #[test]
 fn each_tofu_failure_is_reported_and_affects_only_its_own_stack() {
-    // Each stack is named after the behavior that the fake `tofu` shows for it in the later runs.
+    // After one successful run, the fake `tofu` shows the behavior that each stack is named after.
     let failing = [
+        // It ignores the signals that ask it to stop.
         ("deaf", "`tofu` timed out after 1 s and was stopped"),
         (
             "denied",
             "`tofu` failed (exit status: 1): Error: AccessDenied: Access Denied",
         ),
         ("fail", "`tofu` failed (exit status: 3): Error: it broke"),
+        // It prints 30 MB of noise before the error.
         ("flood", "`tofu` failed (exit status: 1): Error: flooded"),
         (
             "fork-and-hang",
             "`tofu` timed out after 1 s and was stopped",
         ),
+        // It prints only the start of the state.
         (
             "half",
             "`tofu state pull` didn't print valid state: the file is truncated, so its JSON is \
@@ -41,6 +48,7 @@ fn each_tofu_failure_is_reported_and_affects_only_its_own_stack() {
             "locked",
             "`tofu` failed (exit status: 1): Error: Error acquiring the state lock",
         ),
+        // Its error contains a password.
         (
             "secrets",
             "`tofu` failed (exit status: 1): Error: no, password=*** is not it",
@@ -52,6 +60,7 @@ fn each_tofu_failure_is_reported_and_affects_only_its_own_stack() {
              \"tofu init\"",
         ),
     ];
+    // `fork` leaves a child process running, and `nothing` prints no state.
     let succeeding = ["fork", "good", "nothing"];
     let names: Vec<_> = failing.iter().map(|it| it.0).chain(succeeding).collect();
     let world = World::new(&names);
@@ -68,9 +77,9 @@ fn each_tofu_failure_is_reported_and_affects_only_its_own_stack() {
     // Only the stacks that hang get a short timeout, because on a busy machine the others could
     // reach it too.
     let hanging = ["deaf", "fork-and-hang", "hang"];
-    let mut ending = names.clone();
-    ending.retain(|name| !hanging.contains(name));
-    let second = world.run(&[&["refresh"], &ending[..]].concat());
+    let mut terminating = names.clone();
+    terminating.retain(|name| !hanging.contains(name));
+    let second = world.run(&[&["refresh"], &terminating[..]].concat());
     let settings = indoc! {"
         states {
           timeout_seconds = 1
@@ -81,7 +90,7 @@ fn each_tofu_failure_is_reported_and_affects_only_its_own_stack() {
     assert_eq!((second.code, third.code), (Some(1), Some(1)));
     let mut expected: Vec<_> = failing
         .iter()
-        .map(|(name, what)| format!("{name}: {what}"))
+        .map(|(name, message)| format!("{name}: {message}"))
         .collect();
     expected.push("fork: 2 resources, serial 2".to_owned());
     expected.push("good: 2 resources, serial 2".to_owned());
@@ -101,6 +110,7 @@ fn each_tofu_failure_is_reported_and_affects_only_its_own_stack() {
     );
     let after: Vec<_> = failing.iter().map(|it| world.cached(it.0)).collect();
     assert!(before == after, "an error changed the cached state");
+    // The state that was cached earlier is kept, although the backend no longer has it.
     assert!(world.cached("nothing").is_some());
     world.expect_no_processes();
     world.expect_no_secrets();
@@ -125,20 +135,20 @@ fn only_read_only_tofu_commands_are_run() {
         world.run(command);
     }
     // Each call is logged as `STACK|ARGUMENTS|TF_WORKSPACE|TF_IN_AUTOMATION|TF_INPUT`.
-    let mut asked = world.take_calls();
-    asked.dedup();
+    let mut calls = world.take_calls();
+    calls.dedup();
     assert_eq!(
-        asked,
+        calls,
         [
             "a|state pull -no-color|default|1|0",
             "a|state pull -no-color|dev|1|0",
             "a|workspace list -no-color|default|1|0",
         ]
     );
-    let none = world.run(&["refresh", "a@nope"]);
-    assert_eq!(none.code, Some(1));
+    let unknown = world.run(&["refresh", "a@nope"]);
+    assert_eq!(unknown.code, Some(1));
     assert_eq!(
-        none.stack_messages(),
+        unknown.stack_messages(),
         ["a@nope: there is no workspace `nope` in a: the backend has `default` and `dev`"]
     );
     // `state pull` must not run, because it would create the workspace.
@@ -147,10 +157,10 @@ fn only_read_only_tofu_commands_are_run() {
         ["a|workspace list -no-color|default|1|0"]
     );
     world.outside.write("workspaces", "");
-    let none = world.run(&["refresh", "a", "--all-workspaces"]);
-    assert_eq!(none.code, Some(1));
+    let unlisted = world.run(&["refresh", "a", "--all-workspaces"]);
+    assert_eq!(unlisted.code, Some(1));
     assert_eq!(
-        none.stack_messages(),
+        unlisted.stack_messages(),
         ["a: its backend lists no workspaces"]
     );
 }
@@ -159,34 +169,37 @@ fn only_read_only_tofu_commands_are_run() {
 fn missing_tofu_or_terraform_binary_is_reported() {
     let world = World::new(&["a", "b"]);
     world.workspace.write("b/.terraform-version", "1.11.4\n");
-    let empty = world.workspace.path("empty");
-    fs::create_dir(&empty).unwrap();
+    let bin = world.workspace.path("bin");
+    fs::create_dir(&bin).unwrap();
     let run = |path: &std::path::Path| {
         crate::refresh::run_binary(world.command(&["refresh", "--all"]).env("PATH", path))
     };
-    let none = run(&empty);
+    let without_tofu = run(&bin);
     assert_eq!(
-        none.stack_messages(),
+        without_tofu.stack_messages(),
         [
             "a: neither `tofu` nor `terraform` is on the PATH",
             "b: `.terraform-version` requires `terraform`, which is not on the PATH",
         ]
     );
     assert_eq!(
-        none.out,
+        without_tofu.out,
         "0 of 2 stacks refreshed, 2 failed (2 missing a required program)\n"
     );
     // Add the fake `tofu` and the programs that it needs, but still no `terraform`.
-    let system = |name: &str| world.workspace.path(&format!("empty/{name}"));
+    let in_bin = |name: &str| world.workspace.path(&format!("bin/{name}"));
     for name in ["sh", "cat", "sed", "printf"] {
-        let there = ["/bin", "/usr/bin"].map(|it| format!("{it}/{name}"));
-        let there = there.iter().find(|it| fs::exists(it).unwrap()).unwrap();
-        symlink(there, system(name)).unwrap();
+        let candidates = ["/bin", "/usr/bin"].map(|it| format!("{it}/{name}"));
+        let program = candidates
+            .iter()
+            .find(|it| fs::exists(it).unwrap())
+            .unwrap();
+        symlink(program, in_bin(name)).unwrap();
     }
-    fs::copy(world.outside.path("bin/tofu"), system("tofu")).unwrap();
-    let one = run(&empty);
-    assert_eq!(one.code, Some(1));
-    assert_eq!(one.stack_messages()[0], "a: 2 resources, serial 1");
+    fs::copy(world.outside.path("bin/tofu"), in_bin("tofu")).unwrap();
+    let with_tofu = run(&bin);
+    assert_eq!(with_tofu.code, Some(1));
+    assert_eq!(with_tofu.stack_messages()[0], "a: 2 resources, serial 1");
 }
 
 #[test]
@@ -208,6 +221,7 @@ fn cached_state_is_readable_only_by_its_owner() {
     assert_eq!(mode(".gantrycd/state"), 0o700);
     assert_eq!(mode(".gantrycd/state/live"), 0o700);
     assert_eq!(mode(".gantrycd/state/live/a.json"), 0o600);
+    // Git ignores the whole cache.
     let ignored = world.workspace.read(".gantrycd/.gitignore");
     assert!(ignored.lines().any(|it| it == "*"), "{ignored}");
     // An edited `.gitignore` is left alone, since the user may want to commit the cache.
@@ -255,7 +269,7 @@ fn an_older_state_replaces_a_newer_one_only_with_force() {
 }
 
 #[test]
-fn deleting_a_file_marks_its_stack_as_changed() {
+fn stack_is_fetched_again_after_one_of_its_files_is_deleted() {
     let world = World::new(&["a", "b"]);
     world.workspace.write("a/table.tf", "");
     world.run(&["refresh", "--all"]);
@@ -279,7 +293,7 @@ fn deleting_a_file_marks_its_stack_as_changed() {
 }
 
 #[test]
-fn stacks_can_be_selected_by_name_glob_and_change() {
+fn arguments_select_which_stacks_and_workspaces_are_fetched() {
     let world = World::new(&["live/a", "live/b", "test/a"]);
     world.workspace.write(
         "local/main.tf",
@@ -291,7 +305,7 @@ fn stacks_can_be_selected_by_name_glob_and_change() {
         "#},
     );
     world.state("local", &bucket(&arn("local"), 1));
-    let names = |arguments: &[&str]| {
+    let selected_by = |arguments: &[&str]| {
         let run = world.run(&[&["refresh"], arguments].concat());
         let names = run
             .stack_messages()
@@ -299,14 +313,17 @@ fn stacks_can_be_selected_by_name_glob_and_change() {
             .map(|it| it.split_once(": ").unwrap().0.to_owned());
         names.collect::<Vec<_>>()
     };
-    assert_eq!(names(&["--all"]), ["live/a", "live/b", "test/a"]);
-    assert_eq!(names(&["live/*"]), ["live/a", "live/b"]);
+    // A stack with a `local` backend is only fetched if it is named.
+    assert_eq!(selected_by(&["--all"]), ["live/a", "live/b", "test/a"]);
+    assert_eq!(selected_by(&["live/*"]), ["live/a", "live/b"]);
     assert_eq!(
-        names(&["local", "**/a", "live/a/"]),
+        selected_by(&["local", "**/a", "live/a/"]),
         ["live/a", "local", "test/a"]
     );
-    assert_eq!(names(&["--changed"]), [""; 0]);
-    let stored_at = world
+    // `--changed` selects the stacks that were edited since their last fetch, or have no cached
+    // state.
+    assert_eq!(selected_by(&["--changed"]), [""; 0]);
+    let cached_at = world
         .cached_path("live/b")
         .metadata()
         .unwrap()
@@ -314,18 +331,18 @@ fn stacks_can_be_selected_by_name_glob_and_change() {
         .unwrap();
     let edited = fs::File::open(world.workspace.path("live/b/main.tf")).unwrap();
     edited
-        .set_modified(stored_at + std::time::Duration::from_secs(1))
+        .set_modified(cached_at + std::time::Duration::from_secs(1))
         .unwrap();
     fs::remove_file(world.cached_path("test/a")).unwrap();
-    assert_eq!(names(&["--changed"]), ["live/b", "test/a"]);
+    assert_eq!(selected_by(&["--changed"]), ["live/b", "test/a"]);
     assert_eq!(
-        names(&["live/a", "--workspace", "dev", "--workspace", "default"]),
+        selected_by(&["live/a", "--workspace", "dev", "--workspace", "default"]),
         ["live/a", "live/a@dev"]
     );
-    assert_eq!(names(&["live/a@dev"]), ["live/a@dev"]);
+    assert_eq!(selected_by(&["live/a@dev"]), ["live/a@dev"]);
     // Once a workspace is cached, `--all` includes it.
     assert_eq!(
-        names(&["--all"]),
+        selected_by(&["--all"]),
         ["live/a", "live/a@dev", "live/b", "test/a"]
     );
     let unknown = world.run(&["refresh", "live/c"]);
@@ -334,24 +351,26 @@ fn stacks_can_be_selected_by_name_glob_and_change() {
         unknown.err,
         "error: there is no stack named `live/c` in this workspace: did you mean `live/a`?\n"
     );
-    let set = indoc! {"
+    let settings = indoc! {"
         states {
           all_workspaces = true
         }
     "};
-    world.workspace.write("gantrycd.hcl", set);
-    assert_eq!(names(&["live/b"]), ["live/b", "live/b@dev"]);
+    world.workspace.write("gantrycd.hcl", settings);
+    assert_eq!(selected_by(&["live/b"]), ["live/b", "live/b@dev"]);
 }
 
 #[test]
 fn without_a_selection_only_changed_stacks_are_fetched() {
     let world = World::new(&["a", "b"]);
     world.run(&["refresh", "a"]);
+    // These options are usage errors unless stacks are selected.
     for option in ["--force", "--init"] {
         assert_eq!(world.run(&["refresh", option]).code, Some(2));
     }
     assert!(world.cached("b").is_none());
 
+    // Only `b` lacks cached state.
     let first = world.run(&["refresh"]);
     assert_eq!(first.code, Some(0), "{first:?}");
     assert_eq!(first.stack_messages().len(), 1, "{first:?}");

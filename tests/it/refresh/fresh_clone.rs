@@ -1,5 +1,10 @@
-//! Tests for refreshing stacks that haven't been initialized, and directories that have more than
-//! one state.
+//! Tests for refreshing stacks in which `terraform init` hasn't been run, and directories that have
+//! more than one state. A directory `DIR` with a backend file `NAME.tfbackend` forms the stack
+//! `DIR@NAME`.
+//!
+//! The first two tests use real Terraform or OpenTofu and a mock `http` backend. The others use a
+//! `World`: a repository plus a fake `tofu`, which prints a state with two resources for each
+//! stack.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::programs::{Tool, with_each_tool};
@@ -18,10 +23,12 @@ fn uninitialized_stacks_are_fetched_once_per_backend_file_without_writing() {
 
 fn refresh_fresh_clone(tool: Tool) {
     let (pipeline, clone, server) = (Example::empty(), Example::empty(), StateServer::start());
+    // Upload the states `web` and `prod` to the backend, but none for `dev`.
     for name in ["web", "prod"] {
         pipeline.write(&format!("{name}/main.tf"), server.backend(name));
         push(tool, &pipeline, name, &bucket(&arn(name), 1));
     }
+    // This module can't be downloaded, so `terraform init` would fail in `web` itself.
     let module = indoc! {r#"
         module "m" {
           source = "example.invalid/a/b/c"
@@ -36,6 +43,7 @@ fn refresh_fresh_clone(tool: Tool) {
             }
         "#},
     );
+    // `api` takes its backend arguments from one file per environment.
     for name in ["dev", "prod"] {
         let backend = server.backend(name);
         let arguments: Vec<_> = backend.lines().filter(|it| it.contains('=')).collect();
@@ -73,6 +81,7 @@ fn state_encrypted_with_a_passphrase_variable_is_fetched_without_manual_init() {
     let tool = Tool::OpenTofu;
     tool.require();
     let (clone, server) = (Example::empty(), StateServer::start());
+    // `refresh` must pass on the passphrase `p`, but not need a value for `unrelated`.
     let encryption = indoc! {r#"
 
         variable "p" { sensitive = true }
@@ -99,6 +108,7 @@ fn state_encrypted_with_a_passphrase_variable_is_fetched_without_manual_init() {
         tool.run(&clone.path("a"), arguments, &variables);
     }
     std::fs::remove_dir_all(clone.path("a/.terraform")).unwrap();
+    // An empty CLI configuration for OpenTofu.
     clone.write("tool.tfrc", "");
     let mut refresh = gantrycd_support::mock::isolated_command(tool, &clone, "refresh --all");
     let run = crate::refresh::run_binary(refresh.envs(variables));
@@ -121,7 +131,7 @@ fn world_with_backend(kind: &str, key: &str) -> World {
     world
 }
 
-/// Writes the backend configuration that `init` would have recorded for stack `a`.
+/// Writes the backend configuration that `tofu init` would have recorded for stack `a`.
 fn record_init(world: &World, kind: &str, key: &str) {
     let record = json!({ "backend": { "type": kind, "config": { "key": key, "unset": null } } });
     world
@@ -130,15 +140,19 @@ fn record_init(world: &World, kind: &str, key: &str) {
 }
 
 #[test]
-fn init_runs_only_if_the_backend_is_fully_configured_and_would_not_be_modified() {
-    // `recorded` is the key that the last `init` used, and `option` is passed to `refresh`.
+fn tofu_init_runs_only_for_a_complete_backend_that_it_would_not_modify() {
+    // `recorded` is the key that the last `tofu init` used, and `option` is passed to `refresh`.
     for (kind, key, recorded, option, runs_init) in [
+        // The files specify the location, and initializing `s3` has no side effects.
         ("s3", "\"k\"", None, None, true),
         ("s3", "\"k\"", Some("k"), None, true),
+        // The files don't specify the location: the key was overridden, is unknown or is empty, or
+        // the `address` is missing.
         ("s3", "\"k\"", Some("passed to init"), None, false),
         ("s3", "var.key", None, Some("--init"), false),
         ("s3", "\"\"", None, None, false),
         ("http", "\"k\"", None, None, false),
+        // Initializing would create tables or an empty state, so the user has to allow it.
         ("pg", "\"k\"", None, None, false),
         ("gcs", "\"k\"", None, None, false),
         ("gcs", "\"k\"", None, Some("--init"), true),
@@ -151,19 +165,21 @@ fn init_runs_only_if_the_backend_is_fully_configured_and_would_not_be_modified()
             .collect();
         assert_eq!(world.run(&arguments).code, Some(0));
         let calls = world.take_calls();
+        // `state pull` always runs.
         assert_eq!(
             calls.len(),
-            1 + usize::from(runs_init),
+            if runs_init { 2 } else { 1 },
             "{kind} {key} {calls:?}"
         );
         if runs_init {
-            // `init` runs in a temporary directory. The call is logged as
-            // `STACK|ARGUMENTS|TF_WORKSPACE|TF_IN_AUTOMATION|TF_INPUT`.
+            // `tofu init` runs in a temporary directory, which is deleted afterward. The call is
+            // logged as `STACK|ARGUMENTS|TF_WORKSPACE|TF_IN_AUTOMATION|TF_INPUT`.
             let (directory, command) = calls[0]
                 .strip_prefix("a|-chdir=")
                 .unwrap()
                 .split_once(' ')
                 .unwrap();
+            // With `gcs`, setting `TF_WORKSPACE` could create a misspelled workspace.
             let workspace = if kind == "gcs" { "" } else { "default" };
             assert_eq!(
                 command,
@@ -175,13 +191,15 @@ fn init_runs_only_if_the_backend_is_fully_configured_and_would_not_be_modified()
 }
 
 #[test]
-fn initialized_directory_is_only_used_for_the_matching_backend_file() {
+fn only_the_backend_file_used_by_the_last_tofu_init_is_fetched_from_gcs() {
     let world = world_with_backend("gcs", "\"\"");
     world.workspace.write("a/dev.tfbackend", "key = \"dev\"\n");
     world
         .workspace
         .write("a/prod.tfbackend", "key = \"prod\"\n");
+    // A file that is encrypted with git-crypt.
     world.workspace.write("a/secret.tfbackend", "\0GITCRYPT\0");
+    // `refresh` won't initialize a `gcs` backend by itself, so it can only fetch `dev`.
     record_init(&world, "gcs", "dev");
     world.outside.write("workspaces", "* default\n");
     assert_eq!(
@@ -209,9 +227,12 @@ fn a_path_selects_the_stacks_below_it() {
         messages.join(" ").replace(": 2 resources, serial 1", "")
     };
     assert_eq!(refreshed(&["live"]), "live/a/inner live/a live/b");
+    // A path that is itself the name of a stack selects only that stack.
     assert_eq!(refreshed(&["live/a"]), "live/a");
+    // `-C` sets the working directory.
     assert_eq!(refreshed(&["-C", "live/a", "."]), "live/a/inner live/a");
     assert_eq!(refreshed(&["-C", "live/a", "../b"]), "live/b");
+    // A directory without stacks is an error.
     world.workspace.write("docs/README.md", "");
     assert_eq!(world.run(&["refresh", "docs"]).code, Some(2));
 }
@@ -221,7 +242,8 @@ fn different_lineage_replaces_cached_state_only_with_force() {
     let world = World::new(&["a"]);
     world.run(&["refresh", "a"]);
     let read_cached = || world.workspace.read(".gantrycd/state/a.json");
-    let marked = read_cached().replace("\"outdated\":false", "\"outdated\":true ");
+    // A refused fetch only marks the cached state as outdated. The space keeps the file's length.
+    let marked_outdated = read_cached().replace("\"outdated\":false", "\"outdated\":true ");
     let mut other = bucket(&arn("other"), 9);
     other["lineage"] = json!("another");
     world.state("a", &other);
@@ -236,7 +258,7 @@ fn different_lineage_replaces_cached_state_only_with_force() {
     );
     assert_eq!(import("a").err, format!("error: {reason}\n"));
     assert_eq!(import("a@prod").code, Some(0));
-    assert_eq!(read_cached(), marked);
+    assert_eq!(read_cached(), marked_outdated);
     assert_eq!(
         world.run(&["refresh", "a", "--force"]).stack_messages(),
         ["a: 2 resources, serial 9"]

@@ -1,6 +1,9 @@
-//! Tests that cached state only changes after a valid response from the backend. The tests run
-//! against all four backends that `refresh` reads directly, without Terraform or OpenTofu, and
-//! cover both the command line and the language server's background polls.
+//! Tests that cached state only changes after a valid response from the backend, both for the
+//! `refresh` command and for the language server's background polls. Most tests run against mocks
+//! of all four backends that are read directly, without Terraform or OpenTofu.
+//!
+//! The repository, `clone`, has the stacks `a` and `b`. `b@NAME` is the Terraform workspace `NAME`
+//! of `b`. `check --require-states` exits with 2 if any state is missing or outdated.
 
 use std::sync::Arc;
 
@@ -10,33 +13,34 @@ use parking_lot::Mutex;
 use serde_json::json;
 
 use super::editor::keep_current;
-use super::faults::{LOGINS, Services, list_backends, name_request};
+use super::faults::{OTHER_CLOUDS, Services, backend_blocks, name_request};
 use super::gateway::{Gateway, Request, respond};
 use super::{FreshClone, aws};
 use crate::refresh::editor_steps::{SLOW_POLL_INTERVAL, refresh};
 use crate::refresh::{Run, run_binary};
 
 /// The login page of a captive portal.
-const PAGE: &str = "\n<!DOCTYPE html><html><body>Log in to this network</body></html>";
+const PORTAL_PAGE: &str = "\n<!DOCTYPE html><html><body>Log in to this network</body></html>";
 
-/// A short-lived workspace of stack `b`. It manages the same stream as stack `a`, so there is a
-/// duplicate for as long as it exists.
+/// A short-lived workspace of stack `b`. It manages the same Kinesis stream as stack `a`, so
+/// there is a duplicate for as long as it exists.
 const PREVIEW: &str = "b@pr-7";
 
 /// Turns the correct response into the one that arrives.
 type Failure = fn(&[u8]) -> Vec<u8>;
 
+/// The ways in which a request can fail, each with a name for the assertion messages.
 const FAILURES: [(&str, Failure); 10] = [
     ("closed connection", |_| Vec::new()),
-    ("no HTTP", |_| PAGE.into()),
+    ("response that isn't HTTP", |_| PORTAL_PAGE.into()),
     ("redirect", |_| {
-        respond("302\nLocation: https://other.cloud.test/", PAGE)
+        respond("302\nLocation: https://other.cloud.test/", PORTAL_PAGE)
     }),
-    ("refused login", |_| respond("401", "")),
+    ("rejected credentials", |_| respond("401", "")),
     ("denied", |_| aws::error("403", "AccessDenied")),
     ("broken server", |_| respond("501", "")),
-    ("page", |_| respond("200", PAGE)),
-    ("page for not found", |_| respond("404", PAGE)),
+    ("web page", |_| respond("200", PORTAL_PAGE)),
+    ("web page with a 404", |_| respond("404", PORTAL_PAGE)),
     ("cut off in the head", |response| response[..30].to_vec()),
     ("cut off in the body", |response| {
         response[..response.len() - 9].to_vec()
@@ -53,7 +57,7 @@ struct Network {
     state_failure: Option<Failure>,
 }
 
-fn is_list(request: &Request) -> bool {
+fn is_workspace_listing(request: &Request) -> bool {
     !request.field("prefix").is_empty() || request.host_and_path().ends_with("/workspaces")
 }
 
@@ -62,7 +66,7 @@ impl Network {
         let response = self.services.answer_correctly(request);
         let is_state = String::from_utf8_lossy(&response).contains("lineage");
         match (self.list_failure, self.state_failure) {
-            (Some(fail), _) if is_list(request) => fail(&response),
+            (Some(fail), _) if is_workspace_listing(request) => fail(&response),
             (_, Some(fail)) if is_state => fail(&response),
             _ => response,
         }
@@ -70,12 +74,13 @@ impl Network {
 }
 
 /// Starts a language server, which polls all state once if the user has consented earlier.
-fn start(clone: &FreshClone) -> TestEditor {
-    clone.start_editor(&[""], &[aws::LOGGED_IN, &LOGINS].concat())
+fn start_and_poll(clone: &FreshClone) -> TestEditor {
+    clone.start_editor(&[""], &[aws::LOGGED_IN, &OTHER_CLOUDS].concat())
 }
 
+/// Runs `gantrycd-ls refresh` with credentials for every mock.
 fn fetch(clone: &FreshClone, arguments: &str) -> Run {
-    clone.refresh(arguments, &[aws::LOGGED_IN, &LOGINS].concat())
+    clone.refresh(arguments, &[aws::LOGGED_IN, &OTHER_CLOUDS].concat())
 }
 
 /// Runs `test` for each backend type, after the user has chosen to keep the stacks `a`, `b@prod`
@@ -91,10 +96,10 @@ fn for_each_backend(test: impl Fn(&FreshClone, &Mutex<Network>)) {
         let served = network.clone();
         let gateway = Gateway::start(move |request| served.lock().answer(request));
         let clone = FreshClone::new(&gateway);
-        for (stack, backend) in ["a", "b"].into_iter().zip(list_backends(kind)) {
+        for (stack, backend) in ["a", "b"].into_iter().zip(backend_blocks(kind)) {
             clone.add_stack(stack, &backend);
         }
-        keep_current(&mut start(&clone));
+        keep_current(&mut start_and_poll(&clone));
         assert!(clone.has_serial(PREVIEW, 1));
         test(&clone, &network);
     }
@@ -105,31 +110,37 @@ fn failed_or_corrupt_response_does_not_replace_cached_state() {
     for_each_backend(|clone, network| {
         let stacks = ["a", "b@prod", PREVIEW];
         let before = stacks.map(|stack| clone.cached_state("", stack));
+        // The backend now has newer state, which must not arrive while requests fail.
         network.lock().services.serial = 2;
         for (name, failure) in FAILURES {
+            // Downloads always fail, first along with workspace listings and then on their own.
             for list_failure in [Some(failure), None] {
                 network.lock().list_failure = list_failure;
                 network.lock().state_failure = Some(failure);
                 let assert_unchanged = || {
                     for (stack, before) in stacks.iter().zip(&before) {
-                        let mut stored = clone.cached_state("", stack);
+                        let mut cached = clone.cached_state("", stack);
                         // The headers did arrive and announce a newer version, so the cached state
-                        // may be marked as outdated.
+                        // may be marked as outdated. The space keeps the file's length.
                         if name == "cut off in the body" {
-                            stored = stored.replace("\"outdated\":true ", "\"outdated\":false");
+                            cached = cached.replace("\"outdated\":true ", "\"outdated\":false");
                         }
-                        assert_eq!(stored, *before, "{name}");
+                        assert_eq!(cached, *before, "{name}");
                     }
                 };
-                assert!(start(clone).status()["fetchFailure"].is_string(), "{name}");
+                assert!(
+                    start_and_poll(clone).status()["fetchFailure"].is_string(),
+                    "{name}"
+                );
                 assert_unchanged();
                 let run = fetch(clone, "--all --all-workspaces --force");
                 assert_eq!(run.code, Some(1), "{name}: {run:?}");
                 assert_unchanged();
             }
         }
+        // Once the network recovers, the newer state is cached.
         network.lock().state_failure = None;
-        assert!(start(clone).status()["fetchFailure"].is_null());
+        assert!(start_and_poll(clone).status()["fetchFailure"].is_null());
         assert!(stacks.iter().all(|stack| clone.has_serial(stack, 2)));
     });
 }
@@ -140,7 +151,7 @@ fn deleted_workspace_is_no_longer_checked_until_it_is_recreated() {
         // `None` stands for a background poll instead of the `refresh` command.
         for arguments in [None, Some("--all"), Some("--all --all-workspaces")] {
             network.lock().services.has_preview = true;
-            let mut editor = start(clone);
+            let mut editor = start_and_poll(clone);
             assert_eq!(editor.status()["duplicates"], 1);
             network.lock().services.has_preview = false;
             if let Some(arguments) = arguments {
@@ -157,6 +168,7 @@ fn deleted_workspace_is_no_longer_checked_until_it_is_recreated() {
             }
             let run = clone.require_states();
             assert!(run.code != Some(2) && !run.out.contains(PREVIEW), "{run:?}");
+            // The cached state is renamed rather than deleted.
             assert!(
                 clone
                     .files
@@ -168,21 +180,23 @@ fn deleted_workspace_is_no_longer_checked_until_it_is_recreated() {
 }
 
 #[test]
-fn declared_or_imported_workspace_is_kept_when_the_backend_does_not_list_it() {
+fn declared_or_imported_workspace_stays_cached_when_the_backend_does_not_list_it() {
     for_each_backend(|clone, network| {
         clone.files.write(
             "gantrycd.hcl",
             r#"stack "b" { workspaces = ["prod", "pr-7"] }"#,
         );
+        // `b@other` is imported from a file, and has never been in the backend.
         clone.files.write("received", state("other", 1));
         run_binary(&mut clone.binary("import-state b@other received", &[]));
         network.lock().services.has_preview = false;
-        let mut editor = start(clone);
+        let mut editor = start_and_poll(clone);
         assert!(editor.status()["fetchFailure"].is_string());
         fetch(clone, "--all --all-workspaces");
         assert!(clone.has_serial(PREVIEW, 1) && clone.has_serial("b@other", 1));
         assert_eq!(clone.require_states().code, Some(2));
 
+        // Only a forced fetch deletes the cached state.
         let result = refresh(&mut editor, json!({ "stacks": "outdated", "force": true }));
         assert_eq!(result["failed"], json!([]));
         assert_eq!(clone.cached_state("", "b@other"), "");
@@ -193,6 +207,7 @@ fn declared_or_imported_workspace_is_kept_when_the_backend_does_not_list_it() {
 fn changing_the_backend_key_does_not_delete_cached_workspaces() {
     let (gateway, _) = aws::start(&["a", "env:/prod/a"]);
     let clone = FreshClone::new(&gateway);
+    // The bucket has no workspace `prod` for the new key, which doesn't mean that it was deleted.
     for key in ["a", "moved"] {
         clone.add_stack("a", &aws::backend(key, ""));
         fetch(&clone, "--all --all-workspaces");
@@ -204,14 +219,12 @@ fn changing_the_backend_key_does_not_delete_cached_workspaces() {
 fn background_poll_requests_each_workspace_list_only_once() {
     for_each_backend(|clone, _| {
         clone.gateway.take_requests();
-        start(clone);
+        start_and_poll(clone);
         let mut requests = clone.gateway.take_requests();
-        requests.retain(is_list);
+        requests.retain(is_workspace_listing);
         let mut lists: Vec<_> = requests.iter().map(name_request).collect();
         lists.sort();
-        assert!(
-            !lists.is_empty() && lists.is_sorted_by(|a, b| a < b),
-            "{lists:?}"
-        );
+        let are_distinct = lists.is_sorted_by(|a, b| a < b);
+        assert!(!lists.is_empty() && are_distinct, "{lists:?}");
     });
 }

@@ -1,10 +1,13 @@
-//! A mock of AWS S3, STS and SSO. Each session token that it issues describes how the client
-//! authenticated, so tests can tell which credentials were used.
+//! A mock of AWS S3, STS and SSO, with a single bucket named `states`. Each session token that it
+//! issues describes how the client authenticated, so tests can tell which credentials were used.
+//!
+//! `respond` takes a status code, optionally followed by headers on lines of their own, and a body.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use gantrycd_support::mock::state;
+use indoc::formatdoc;
 use parking_lot::Mutex;
 use serde_json::json;
 
@@ -40,11 +43,11 @@ const PAGE_SIZE: usize = 20;
 /// The bucket `states` in eu-west-1.
 #[derive(Default)]
 pub struct Bucket {
-    /// The serial of the state at each key.
+    /// The serial of the state at each key, which is also the object's ETag.
     pub serials: BTreeMap<String, u64>,
     /// Whether listing the bucket fails with `AccessDenied`.
     pub refuses_lists: bool,
-    /// Responses that replace those to the next object requests. The last one is used first.
+    /// Raw responses to send instead of the next objects that are requested, starting from the end.
     pub faults: Vec<Vec<u8>>,
 }
 
@@ -67,14 +70,24 @@ pub fn start(keys: &[&str]) -> (Gateway, Arc<Mutex<Bucket>>) {
     (gateway, bucket)
 }
 
-/// Returns the backend arguments for `key`, with `;` in place of newlines.
+/// Returns the backend arguments that locate the state at `key` in the mock bucket.
 pub fn arguments(key: &str) -> String {
-    format!(r#"bucket = "states";key = "{key}";region = "eu-west-1""#)
+    formatdoc! {r#"
+        bucket = "states"
+        key = "{key}"
+        region = "eu-west-1"
+    "#}
 }
 
-/// Returns an `s3` backend block with `more` arguments, for `FreshClone::add_stack`.
+/// Returns an `s3` backend block for the state at `key`, with `more` arguments.
 pub fn backend(key: &str, more: &str) -> String {
-    format!(r#"backend "s3" {{;{};{more};}}"#, arguments(key))
+    let location = arguments(key);
+    formatdoc! {r#"
+        backend "s3" {{
+          {location}
+          {more}
+        }}
+    "#}
 }
 
 /// Builds an AWS error response. It contains a secret, so that tests notice if it is printed.
@@ -87,6 +100,7 @@ pub fn error(status: &str, code: &str) -> Vec<u8> {
 
 /// Describes who signed a request: its access key, unless that is temporary, and its session token.
 pub fn identity(request: &Request) -> String {
+    // The header has the form `AWS4-HMAC-SHA256 Credential=KEY/DATE/REGION/…`.
     let key = request
         .header("authorization")
         .split(['=', '/'])
@@ -96,7 +110,8 @@ pub fn identity(request: &Request) -> String {
 }
 
 /// Answers an STS or SSO request with a session token that joins the caller's identity and the
-/// request's parameters with `+`. Requests that contain `forbidden` are denied.
+/// request's parameters with `+`, as in `KEY+ROLE+SESSION`. Requests that contain `forbidden` are
+/// denied.
 fn log_in(request: &Request) -> Vec<u8> {
     let fields = [
         "account_id",
@@ -113,6 +128,7 @@ fn log_in(request: &Request) -> Vec<u8> {
         identity(request),
         request.header("x-amz-sso_bearer_token").to_owned(),
     ];
+    // Keep only the last part of an ARN, such as the role's name.
     parts.extend(fields.map(|name| request.field(name).rsplit('/').next().unwrap().to_owned()));
     parts.retain(|part| !part.is_empty());
     let (token, action) = (parts.join("+"), request.field("Action"));
@@ -138,7 +154,9 @@ fn log_in(request: &Request) -> Vec<u8> {
 }
 
 impl Bucket {
+    /// Answers a request for the object `key`, or lists the bucket if `key` is empty.
     fn answer(&mut self, request: &Request, key: &str) -> Vec<u8> {
+        // Like S3, redirect a request that was signed for another region.
         if !request.header("authorization").contains("/eu-west-1/s3/") {
             return error("301\nx-amz-bucket-region: eu-west-1", "PermanentRedirect");
         }
@@ -156,6 +174,7 @@ impl Bucket {
         }
     }
 
+    /// Returns one page of the bucket listing. The continuation token is the next page's first key.
     fn list(&self, request: &Request) -> Vec<u8> {
         if self.refuses_lists {
             return error("403", "AccessDenied");

@@ -1,6 +1,9 @@
-//! Tests that `refresh` authenticates to S3 with the same AWS identity as real Terraform and
-//! OpenTofu, and sends nothing when it can't be sure of that. In the strings below, `'` stands for
-//! `"`, `;` for a newline, `~` for the home directory and `ROLE/` for the start of a role's ARN.
+//! Tests that `refresh` authenticates to S3 as the same AWS identity as real Terraform and
+//! OpenTofu, and sends nothing when it can't be sure of that. AWS is mocked behind `gateway`, and
+//! the profiles that the cases name are in [`CONFIG`].
+//!
+//! In the strings below, `~` stands for the home directory, and `ROLE/` for the start of a role's
+//! ARN.
 
 use std::collections::BTreeSet;
 
@@ -70,50 +73,119 @@ const KEYS: &str = "AWS_ACCESS_KEY_ID=environment AWS_SECRET_ACCESS_KEY=dummy AW
 const WEB: &str =
     "AWS_WEB_IDENTITY_TOKEN_FILE=~/token AWS_ROLE_ARN=ROLE/job AWS_ROLE_SESSION_NAME=s1";
 
-/// Each case has the backend's arguments, the environment, and the expected identity. The mock
-/// builds an identity by joining the steps of the authentication with `+`: `jwt1+job+s1` means that
-/// the token `jwt1` assumed the role `job` with the session name `s1`.
-const LOGINS: &[(&str, &[&str], &str)] = &[
-    ("allowed_account_ids = ['111122223333']", &[], "default"),
-    (
-        "",
-        &["AWS_PROFILE=named AWS_CA_BUNDLE=~/bundle SSL_CERT_FILE=/dev/null"],
-        "named",
-    ),
-    ("", &[KEYS, WEB, "AWS_PROFILE=named"], "environment+t"),
-    (
-        "access_key = 'block';secret_key = 'dummy'",
-        &[KEYS],
-        "block",
-    ),
-    ("profile = 'process'", &["AWS_PROFILE=named"], "process"),
-    ("profile = 'old-sso'", &[], "portal+1+old"),
-    ("profile = 'sso'", &[], "portal+2+new"),
-    ("", &[WEB, "AWS_PROFILE=named"], "jwt1+job+s1"),
-    ("profile = 'chain'", &[], "jwt1+web+s1+chain+s2+id"),
-    (
-        "profile = 'own'",
-        &["AWS_SSE_CUSTOMER_KEY=AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="],
-        "own+self+s1",
-    ),
-    (
-        "assume_role_with_web_identity = { role_arn = 'ROLE/block', \
-         web_identity_token_file = '~/token', session_name = 's2' }",
-        &[KEYS, WEB],
-        "jwt1+block+s2",
-    ),
-    (
-        "assume_role = { role_arn = 'ROLE/r', session_name = 's1', external_id = 'id', \
-         duration = '1h', policy = '{}', policy_arns = ['arn:aws:iam::111122223333:policy/p'], \
-         tags = { team = 'web' } }",
-        &[KEYS],
-        "environment+t+r+s1+id+{}+p+web",
-    ),
-    (
-        "encrypt = true;sse_customer_key = 'AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA='",
-        &[],
-        "defaultAES256AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=cLyPS3KoaSFGi/joRB3OUQ==",
-    ),
+/// A way to configure AWS credentials, and who should end up reading the state.
+struct Login {
+    /// Extra arguments for the `s3` backend.
+    arguments: &'static str,
+    /// Environment variables, as space-separated `NAME=VALUE` pairs.
+    environment: &'static [&'static str],
+    /// The steps of the authentication, which the mock joins with `+`. For example, `jwt1+job+s1`
+    /// means that the token `jwt1` assumed the role `job` with the session name `s1`. An access key
+    /// is named after the profile or other place that it comes from.
+    identity: &'static str,
+}
+
+const LOGINS: &[Login] = &[
+    // The default profile, with a check of its account.
+    Login {
+        arguments: r#"allowed_account_ids = ["111122223333"]"#,
+        environment: &[],
+        identity: "default",
+    },
+    // A named profile, with `AWS_CA_BUNDLE` as the only source of trusted certificates.
+    Login {
+        arguments: "",
+        environment: &["AWS_PROFILE=named AWS_CA_BUNDLE=~/bundle SSL_CERT_FILE=/dev/null"],
+        identity: "named",
+    },
+    // Keys in the environment take precedence over a web identity and a profile.
+    Login {
+        arguments: "",
+        environment: &[KEYS, WEB, "AWS_PROFILE=named"],
+        identity: "environment+t",
+    },
+    // The backend block takes precedence over the environment.
+    Login {
+        arguments: indoc! {r#"
+            access_key = "block"
+            secret_key = "dummy"
+        "#},
+        environment: &[KEYS],
+        identity: "block",
+    },
+    Login {
+        arguments: r#"profile = "process""#,
+        environment: &["AWS_PROFILE=named"],
+        identity: "process",
+    },
+    // Both styles of SSO profile. `portal` is the cached SSO token.
+    Login {
+        arguments: r#"profile = "old-sso""#,
+        environment: &[],
+        identity: "portal+1+old",
+    },
+    Login {
+        arguments: r#"profile = "sso""#,
+        environment: &[],
+        identity: "portal+2+new",
+    },
+    // A web identity in the environment takes precedence over a profile.
+    Login {
+        arguments: "",
+        environment: &[WEB, "AWS_PROFILE=named"],
+        identity: "jwt1+job+s1",
+    },
+    // A role that is assumed through another profile's role.
+    Login {
+        arguments: r#"profile = "chain""#,
+        environment: &[],
+        identity: "jwt1+web+s1+chain+s2+id",
+    },
+    // A profile that is its own source. The encryption key is ignored without `encrypt = true`.
+    Login {
+        arguments: r#"profile = "own""#,
+        environment: &["AWS_SSE_CUSTOMER_KEY=AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="],
+        identity: "own+self+s1",
+    },
+    // A web identity in the backend block takes precedence over the environment.
+    Login {
+        arguments: indoc! {r#"
+            assume_role_with_web_identity = {
+              role_arn = "ROLE/block"
+              web_identity_token_file = "~/token"
+              session_name = "s2"
+            }
+        "#},
+        environment: &[KEYS, WEB],
+        identity: "jwt1+block+s2",
+    },
+    // The options of `assume_role` are passed on to STS.
+    Login {
+        arguments: indoc! {r#"
+            assume_role = {
+              role_arn = "ROLE/r"
+              session_name = "s1"
+              external_id = "id"
+              duration = "1h"
+              policy = "{}"
+              policy_arns = ["arn:aws:iam::111122223333:policy/p"]
+              tags = { team = "web" }
+            }
+        "#},
+        environment: &[KEYS],
+        identity: "environment+t+r+s1+id+{}+p+web",
+    },
+    // With a customer-provided encryption key (SSE-C), the identity `default` is followed by the
+    // headers with the algorithm, the key and the key's MD5 digest.
+    Login {
+        arguments: indoc! {r#"
+            encrypt = true
+            sse_customer_key = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="
+        "#},
+        environment: &[],
+        identity: "defaultAES256AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=\
+                   cLyPS3KoaSFGi/joRB3OUQ==",
+    },
 ];
 
 /// Creates the stack `a` and a home directory with all profiles. Also returns the environment as
@@ -126,9 +198,7 @@ fn prepare<'a>(
     let clone = FreshClone::new(gateway);
     let home = &clone.home;
     let expand = |text: &str| {
-        let text = text
-            .replace("ROLE/", "arn:aws:iam::111122223333:role/")
-            .replace('\'', "\"");
+        let text = text.replace("ROLE/", "arn:aws:iam::111122223333:role/");
         text.replace('~', home.root().to_str().unwrap())
     };
     home.write(".aws/config", expand(CONFIG));
@@ -140,11 +210,13 @@ fn prepare<'a>(
     home.write("token", "jwt1");
     let keys = json!({ "Version": 1, "AccessKeyId": "process", "SecretAccessKey": "dummy" });
     home.write("my keys.json", keys.to_string());
+    // AWS caches an SSO token under the SHA-1 hash of the session name or start URL.
     for session in ["corp", "https://start.cloud.test"] {
         let name = String::from_iter(Sha1::digest(session).iter().map(|it| format!("{it:02x}")));
         let token = json!({ "accessToken": "portal", "expiresAt": "2099-01-01T00:00:00Z" });
         home.write(&format!(".aws/sso/cache/{name}.json"), token.to_string());
     }
+    // A `credential_process` needs a shell on the `PATH`.
     std::os::unix::fs::symlink("/bin/sh", home.path("sh")).unwrap();
     clone.add_stack("a", &backend("a", &expand(arguments)));
     let environment =
@@ -179,18 +251,20 @@ fn refresh_uses_the_same_aws_identity_as_terraform_and_opentofu() {
     with_each_tool(|tool| {
         let (gateway, _) = aws::start(&["a"]);
         let mut differences = Vec::new();
-        for (arguments, environment, expected) in LOGINS {
-            let (clone, environment) = prepare(&gateway, arguments, environment);
+        for login in LOGINS {
+            let expected = login.identity;
+            let (clone, environment) = prepare(&gateway, login.arguments, login.environment);
             let variables = variables(&environment);
             let run = clone.refresh("a", &variables);
-            let own = take_readers(&gateway);
+            let ours = take_readers(&gateway);
             clone.run_tool(tool, "a", "init -input=false", &variables);
             let real = take_readers(&gateway);
-            // Refresh again, because `init` has now recorded all arguments with their schema types.
+            // Refresh again, because `terraform init` has now recorded all arguments with their
+            // schema types.
             let again = clone.refresh("a", &variables);
-            if [&own, &real, &take_readers(&gateway)] != [&[*expected]; 3] || again.code != Some(0)
-            {
-                differences.push(format!("{expected}: {own:?} {real:?} {run:?} {again:?}"));
+            let ours_again = take_readers(&gateway);
+            if [&ours, &real, &ours_again] != [&[expected]; 3] || again.code != Some(0) {
+                differences.push(format!("{expected}: {ours:?} {real:?} {run:?} {again:?}"));
             }
         }
         assert!(differences.is_empty(), "{differences:#?}");
@@ -201,76 +275,91 @@ fn refresh_uses_the_same_aws_identity_as_terraform_and_opentofu() {
 fn no_request_is_sent_with_untrusted_or_ambiguous_aws_credentials() {
     let (gateway, _) = aws::start(&["a"]);
     for (arguments, environment, reason) in [
+        // The repository names a host that would receive the user's credentials.
         (
-            "endpoints = { s3 = 'https://other.cloud.test' }",
+            r#"endpoints = { s3 = "https://other.cloud.test" }"#,
             KEYS,
             "set AWS_ENDPOINT_URL_S3",
         ),
         (
-            "sts_endpoint = 'https://other.cloud.test'",
+            r#"sts_endpoint = "https://other.cloud.test""#,
             WEB,
             "set AWS_ENDPOINT_URL_STS",
         ),
         (
-            "endpoints = { sso = 'https://other.cloud.test' }",
+            r#"endpoints = { sso = "https://other.cloud.test" }"#,
             "AWS_PROFILE=sso",
             "set AWS_ENDPOINT_URL_SSO",
         ),
+        // The access key is the repository's own, but the encryption key is the user's.
         (
-            "endpoint = 'https://other.cloud.test';access_key = 'a';secret_key = 'b'",
+            indoc! {r#"
+                endpoint = "https://other.cloud.test"
+                access_key = "a"
+                secret_key = "b"
+            "#},
             "AWS_SSE_CUSTOMER_KEY=AAAA",
             "set AWS_ENDPOINT_URL_S3",
         ),
+        // The repository would choose the AWS configuration, which can run a program, or the file
+        // that is sent as a token.
         (
-            "shared_config_files = ['config']",
+            r#"shared_config_files = ["config"]"#,
             "",
             "set AWS_CONFIG_FILE",
         ),
         ("", "AWS_CONFIG_FILE=config", "isn't an absolute path"),
         (
-            "assume_role_with_web_identity = { web_identity_token_file = 'main.tf' }",
+            r#"assume_role_with_web_identity = { web_identity_token_file = "main.tf" }"#,
             "",
             "set AWS_WEB_IDENTITY_TOKEN_FILE",
         ),
+        // Direct reads don't support this argument.
         (
-            "https_proxy = 'https://other.cloud.test'",
+            r#"https_proxy = "https://other.cloud.test""#,
             "",
             "`https_proxy`",
         ),
+        // Terraform versions disagree on whether the profile or the environment wins.
         (
-            "profile = 'named'",
+            r#"profile = "named""#,
             KEYS,
             "only Terraform or OpenTofu can choose",
         ),
+        // Direct reads don't support this option.
         (
-            "assume_role = { source_identity = 'ci' }",
+            r#"assume_role = { source_identity = "ci" }"#,
             "",
             "its `assume_role` uses an option",
         ),
+        // Only the general `AWS_ENDPOINT_URL` is left, which Terraform may ignore when it logs in.
         (
-            "profile = 'sso'",
+            r#"profile = "sso""#,
             "AWS_ENDPOINT_URL_SSO=",
             "unclear which endpoint",
         ),
         (
-            "profile = 'web'",
+            r#"profile = "web""#,
             "AWS_ENDPOINT_URL_STS=",
             "unclear which endpoint",
         ),
+        // The source profile has both keys and a role.
         (
-            "profile = 'over-own'",
+            r#"profile = "over-own""#,
             "",
             "only Terraform or OpenTofu can choose",
         ),
+        // OpenTofu would use `AWS_ROLE_SESSION_NAME`, but Terraform wouldn't.
         (
             "assume_role_with_web_identity = {}",
             WEB,
             "a new session name",
         ),
-        ("profile = 'machine'", "", "`credential_source`"),
-        ("profile = 'cycle'", "", "too long"),
-        ("profile = 'comment'", "", "a comment after a value"),
-        ("profile = 'misspelt'", "", "was not found"),
+        // The profile is unsupported, invalid or missing, or has no credentials.
+        (r#"profile = "machine""#, "", "`credential_source`"),
+        (r#"profile = "cycle""#, "", "too long"),
+        (r#"profile = "comment""#, "", "a comment after a value"),
+        (r#"profile = "misspelt""#, "", "was not found"),
         (
             "",
             "AWS_SHARED_CREDENTIALS_FILE=/dev/null",
@@ -279,6 +368,7 @@ fn no_request_is_sent_with_untrusted_or_ambiguous_aws_credentials() {
     ] {
         let (clone, environment) = prepare(&gateway, arguments, &[environment]);
         let run = clone.refresh("a", &variables(&environment));
+        // `refresh` falls back to Terraform or OpenTofu, which aren't installed.
         assert!(
             run.err.contains(reason) && run.out.contains("missing a required program"),
             "{reason}: {run:?}"
@@ -288,34 +378,36 @@ fn no_request_is_sent_with_untrusted_or_ambiguous_aws_credentials() {
 }
 
 #[test]
-fn failed_aws_authentication_reports_its_cause_and_is_not_retried_per_stack() {
+fn failed_aws_authentication_is_reported_for_each_stack_but_attempted_only_once() {
     let (gateway, _) = aws::start(&["a"]);
-    for (arguments, cause, requests) in [
+    for (arguments, cause, request_count) in [
         (
-            "role_arn = 'ROLE/forbidden'",
+            r#"role_arn = "ROLE/forbidden""#,
             "could not be assumed: login.cloud.test returned 403 Forbidden (AccessDenied)",
             1,
         ),
         (
-            "forbidden_account_ids = ['111122223333']",
+            r#"forbidden_account_ids = ["111122223333"]"#,
             "an AWS account that its backend doesn't allow",
             1,
         ),
-        ("profile = 'sso'", "needs `aws sso login`", 0),
+        (r#"profile = "sso""#, "needs `aws sso login`", 0),
         (
-            "profile = 'process'",
+            r#"profile = "process""#,
             "`credential_process` didn't return credentials",
             0,
         ),
     ] {
         let (clone, environment) = prepare(&gateway, arguments, &[]);
+        // Log out of SSO, and make the `credential_process` print something other than credentials.
         std::fs::remove_dir_all(clone.home.path(".aws/sso")).unwrap();
         clone.home.write("my keys.json", crate::refresh::SECRET);
+        // Add a second stack with the same backend, so that the cause is reported twice.
         clone
             .files
             .write("b/main.tf", clone.files.read("a/main.tf"));
         let run = clone.refresh("--all", &variables(&environment));
         assert_eq!(run.err.matches(cause).count(), 2, "{run:?}");
-        assert_eq!(gateway.take_requests().len(), requests);
+        assert_eq!(gateway.take_requests().len(), request_count);
     }
 }

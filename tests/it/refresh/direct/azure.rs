@@ -1,11 +1,14 @@
-//! Tests how `refresh` authenticates to Azure when it reads an `azurerm` backend itself, using a
-//! mock. In backend arguments, `;` stands for a newline.
+//! Tests how `refresh` authenticates to Azure when it reads an `azurerm` backend itself.
+//!
+//! A `FreshClone` is an uninitialized repository on a machine without `terraform` or `tofu`, whose
+//! requests all go to the mock behind a `Gateway`. `clone.message` runs `refresh --all --force`
+//! with the given environment variables, and returns the only stack's result.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 
 use gantrycd_support::mock::state;
-use indoc::indoc;
+use indoc::{formatdoc, indoc};
 use serde_json::json;
 
 use super::FreshClone;
@@ -19,10 +22,10 @@ pub const CLOUD: (&str, &str) = ("ARM_METADATA_HOST", "manager.cloud.test");
 const FETCHED: &str = "a: 1 resource, serial 1";
 
 /// The endpoint that issues tokens.
-const LOGIN: &str = "login.cloud.test/tenant/oauth2/v2.0/token";
+const TOKEN_ENDPOINT: &str = "login.cloud.test/tenant/oauth2/v2.0/token";
 
 /// The endpoint that lists the storage account's keys.
-const KEYS: &str = "manager.cloud.test/subscriptions/sub/resourceGroups/group/providers/\
+const KEYS_ENDPOINT: &str = "manager.cloud.test/subscriptions/sub/resourceGroups/group/providers/\
                     Microsoft.Storage/storageAccounts/account/listKeys";
 
 /// The environment of a service principal, without its secret.
@@ -33,8 +36,8 @@ const PRINCIPAL: [(&str, &str); 4] = [
     ("ARM_SUBSCRIPTION_ID", "sub"),
 ];
 
-/// A fake `az` that logs its calls and returns the requested scope as the token.
-const CLI: &str = indoc! {r#"
+/// A fake `az` that logs its calls to `~/calls`, and returns the OAuth scope as the token.
+const FAKE_AZ: &str = indoc! {r#"
     #!/bin/sh
     echo "$*" >> "$HOME/calls"
     [ -e "$HOME/logged-out" ] && { echo "ERROR: Please run 'az login' to setup account." >&2; exit 1; }
@@ -64,7 +67,7 @@ fn answer(request: &Request) -> Vec<u8> {
     let is_assertion = request
         .field("client_assertion_type")
         .ends_with("jwt-bearer");
-    let has_proof = request.field("client_secret") == "password"
+    let has_valid_credentials = request.field("client_secret") == "password"
         || is_assertion && request.field("client_assertion") == "job";
     let may_read = request.bearer() == "https://storage.azure.com/.default"
         || request
@@ -72,16 +75,18 @@ fn answer(request: &Request) -> Vec<u8> {
             .starts_with("SharedKey account:");
     match &*request.host_and_path() {
         "manager.cloud.test/metadata/endpoints" => describe_cloud(),
+        // GitHub Actions exchanges its request token `runner` for the OIDC token `job`.
         "pipeline.cloud.test/" if request.bearer() == "runner" => {
             assert_eq!(request.field("audience"), "api://AzureADTokenExchange");
             respond("200", json!({ "value": "job" }))
         }
-        LOGIN if has_proof && request.field("client_id") == "client" => {
+        TOKEN_ENDPOINT if has_valid_credentials && request.field("client_id") == "client" => {
             respond("200", json!({ "access_token": request.field("scope") }))
         }
-        KEYS if request.bearer() == "https://manager.cloud.test/.default" => {
+        KEYS_ENDPOINT if request.bearer() == "https://manager.cloud.test/.default" => {
             respond("200", json!({ "keys": [{ "value": "ZHVtbXk=" }] }))
         }
+        // The listing has two pages: the blob `a`, and then its Terraform workspace `r&d`.
         "account.blob.cloud.test/states" if may_read => {
             let (name, next) = match &*request.field("marker") {
                 "" => ("a", "<NextMarker>2</NextMarker>"),
@@ -98,11 +103,17 @@ fn answer(request: &Request) -> Vec<u8> {
     }
 }
 
+/// Writes a stack whose backend points to the mock's blob `a`, with these extra `arguments`.
 fn add_stack(clone: &FreshClone, stack: &str, arguments: &str) {
-    let block = format!(
-        "backend \"azurerm\" {{;storage_account_name = \"account\";container_name = \"states\";\
-         key = \"a\";resource_group_name = \"group\";{arguments};}}"
-    );
+    let block = formatdoc! {r#"
+        backend "azurerm" {{
+          storage_account_name = "account"
+          container_name = "states"
+          key = "a"
+          resource_group_name = "group"
+          {arguments}
+        }}
+    "#};
     clone.add_stack(stack, &block);
 }
 
@@ -113,6 +124,7 @@ fn service_principal_authenticates_with_a_client_secret_or_oidc() {
     clone.home.write("job", "job\n");
     let oidc = ("ARM_USE_OIDC", "true");
     for login in [
+        // A client secret, and then an OIDC token from a variable, a file and GitHub Actions.
         &[("ARM_CLIENT_SECRET", "password")][..],
         &[oidc, ("ARM_OIDC_TOKEN", "job")],
         &[oidc, ("ARM_OIDC_TOKEN_FILE_PATH", "~/job")],
@@ -126,9 +138,9 @@ fn service_principal_authenticates_with_a_client_secret_or_oidc() {
         ],
     ] {
         // Without `use_azuread_auth`, the token is used to fetch the account key.
-        for (arguments, posts) in [
-            ("use_azuread_auth = true", &[LOGIN][..]),
-            ("", &[LOGIN, KEYS]),
+        for (arguments, expected_posts) in [
+            ("use_azuread_auth = true", &[TOKEN_ENDPOINT][..]),
+            ("", &[TOKEN_ENDPOINT, KEYS_ENDPOINT]),
         ] {
             add_stack(&clone, "a", arguments);
             assert_eq!(
@@ -136,19 +148,20 @@ fn service_principal_authenticates_with_a_client_secret_or_oidc() {
                 FETCHED,
                 "{login:?}"
             );
-            assert_eq!(gateway.take_posts(), posts);
+            assert_eq!(gateway.take_posts(), expected_posts);
         }
     }
     add_stack(&clone, "b", "");
-    let wrong = [
+    let wrong_secret = [
         &PRINCIPAL[..],
         &[("ARM_CLIENT_SECRET", crate::refresh::SECRET)],
     ]
     .concat();
-    let run = clone.refresh("--all", &wrong);
+    let run = clone.refresh("--all", &wrong_secret);
+    // Both stacks fail, after a single attempt to log in.
     let refused = "b: login.cloud.test returned 401 Unauthorized (invalid_client): log in again";
     assert_eq!(run.stack_messages()[1], refused);
-    assert_eq!(gateway.take_posts(), [LOGIN]);
+    assert_eq!(gateway.take_posts(), [TOKEN_ENDPOINT]);
 }
 
 #[test]
@@ -158,13 +171,14 @@ fn azure_cli_runs_once_per_token_instead_of_once_per_stack() {
     add_stack(&clone, "a", "");
     let missing = "a: no Azure credentials were found: run `az login`";
     assert!(clone.message(&[CLOUD]).starts_with(missing));
-    clone.home.write("bin/az", CLI);
+    clone.home.write("bin/az", FAKE_AZ);
     fs::set_permissions(clone.home.path("bin/az"), fs::Permissions::from_mode(0o755)).unwrap();
+    // `a` and `b` share a token for fetching the account key, and `c` needs one for the storage.
     add_stack(&clone, "b", "");
     add_stack(
         &clone,
         "c",
-        r#"use_azuread_auth = true;tenant_id = "tenant""#,
+        "use_azuread_auth = true\ntenant_id = \"tenant\"",
     );
     let run = clone.refresh("--all", &[CLOUD]);
     assert_eq!(run.out, "3 of 3 stacks refreshed\n", "{run:?}");
@@ -200,6 +214,7 @@ fn repository_cannot_redirect_azure_credentials_to_another_host() {
         ("ARM_OIDC_REQUEST_TOKEN", "runner"),
     ];
     let variables = [&PRINCIPAL[..], &login].concat();
+    // Only the cloud's public metadata may be requested, which takes no credentials.
     let expect_refusal = |reason: &str| {
         let run = clone.refresh("a", &variables);
         assert!(run.err.contains(reason), "{run:?}");
@@ -223,6 +238,7 @@ fn repository_cannot_redirect_azure_credentials_to_another_host() {
             r#"oidc_token_file_path = "~/job""#,
             "its `oidc_token_file_path` comes from the repository, not from your environment",
         ),
+        // Direct reads don't support these kinds of credentials.
         (
             "use_msi = true",
             "`use_msi` is only supported through Terraform or OpenTofu",
@@ -231,14 +247,16 @@ fn repository_cannot_redirect_azure_credentials_to_another_host() {
             r#"client_certificate_path = "a""#,
             "`client_certificate_path` is only supported through Terraform or OpenTofu",
         ),
+        // `az` would treat the `@` as a request to read a file.
         (
-            r#"use_oidc = false;subscription_id = "@a""#,
+            "use_oidc = false\nsubscription_id = \"@a\"",
             "`subscription_id` is not valid",
         ),
     ] {
         add_stack(&clone, "a", arguments);
         expect_refusal(reason);
     }
+    // The account name becomes part of the host name.
     let text = clone.files.read("a/main.tf");
     let text = text.replace("\"account\"", "\"other.cloud.test/\"");
     clone.files.write("a/main.tf", text);
@@ -248,6 +266,7 @@ fn repository_cannot_redirect_azure_credentials_to_another_host() {
 #[test]
 fn background_poll_renews_a_rejected_token_and_reuses_a_valid_one() {
     let gateway = Gateway::start(|request| {
+        // Also serve the state of the workspace `r&d`, since the editor fetches all workspaces.
         if request.host_and_path().ends_with("r&d") {
             return respond("200", state("other", 1));
         }
@@ -255,15 +274,17 @@ fn background_poll_renews_a_rejected_token_and_reuses_a_valid_one() {
     });
     let clone = FreshClone::new(&gateway);
     add_stack(&clone, "a", "use_azuread_auth = true");
+    // At first, `az` returns a token that the storage rejects.
     clone
         .home
-        .write("bin/az", CLI.replace("${4#--scope=}", "revoked"));
+        .write("bin/az", FAKE_AZ.replace("${4#--scope=}", "revoked"));
     fs::set_permissions(clone.home.path("bin/az"), fs::Permissions::from_mode(0o755)).unwrap();
     let mut editor = clone.start_editor(&[""], &[CLOUD]);
     editor.open("a/main.tf");
     assert!(keep_current(&mut editor).contains("log in again"));
     clone.take_calls();
-    clone.home.write("bin/az", CLI);
+    clone.home.write("bin/az", FAKE_AZ);
+    // Once `az` works again, three polls run it only once.
     editor.advance(3 * POLL_INTERVAL);
     assert!(clone.has_serial("a", 1));
     assert!(editor.status()["fetchFailure"].is_null());

@@ -1,5 +1,8 @@
 //! Tests that `refresh` can read state that real Terraform and OpenTofu wrote to Azurite, an Azure
-//! Storage emulator that verifies request signatures.
+//! Storage emulator that verifies request signatures, and that it writes nothing itself.
+//!
+//! A `FreshClone` is an uninitialized repository whose requests all go through a `Gateway`.
+//! `STACK@NAME` is a stack's Terraform workspace `NAME`.
 
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -9,7 +12,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use gantrycd_support::programs::{self, Tool, with_each_tool};
 use gantrycd_support::server::Server;
-use indoc::indoc;
+use indoc::{formatdoc, indoc};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use ring::hmac;
 
@@ -17,14 +20,14 @@ use super::azure::{CLOUD, describe_cloud};
 use super::gateway::Gateway;
 use super::{FreshClone, without_serials};
 
-/// `dummy` in Base64.
+/// The storage account's key, which is `dummy` in Base64.
 const KEY: &str = "ZHVtbXk=";
 
+/// The environment variables that select the mock cloud and authenticate with the account key.
 const WITH_KEY: &[(&str, &str)] = &[CLOUD, ("ARM_ACCESS_KEY", KEY)];
 
-/// OpenTofu's state encryption. It starts with a newline, so that it can follow a backend block.
+/// The configuration of OpenTofu's state encryption.
 const ENCRYPTION: &str = indoc! {r#"
-
     encryption {
       key_provider "pbkdf2" "k" {
         passphrase = "a dummy passphrase for a test"
@@ -46,7 +49,9 @@ fn start_azurite() -> Server {
 }
 
 /// Builds a shared access signature (SAS) for the whole account, as a query string.
+/// `permissions` has one letter for each of create, write, read and list that it grants.
 fn signature(permissions: &str) -> String {
+    // The fields to sign, in the order that Azure prescribes. They match the query below.
     let text = format!("account\n{permissions}\nb\nco\n\n2099-01-01\n\n\n2019-07-07\n");
     let key = hmac::Key::new(hmac::HMAC_SHA256, b"dummy");
     let signed = BASE64_STANDARD.encode(hmac::sign(&key, text.as_bytes()));
@@ -66,12 +71,14 @@ fn create_container(azurite: &Server, name: &str) {
     assert!(response.starts_with("HTTP/1.1 201"), "{response}");
 }
 
-/// Returns an `azurerm` backend block, with `;` in place of newlines.
 fn backend(container: &str, key: &str) -> String {
-    format!(
-        "backend \"azurerm\" {{;storage_account_name = \"account\";\
-         container_name = \"{container}\";key = \"{key}\";}}"
-    )
+    formatdoc! {r#"
+        backend "azurerm" {{
+          storage_account_name = "account"
+          container_name = "{container}"
+          key = "{key}"
+        }}
+    "#}
 }
 
 #[test]
@@ -84,12 +91,14 @@ fn state_written_to_azurite_is_fetched_with_read_requests_only() {
 
 fn write_and_read(tool: Tool, azurite: &Server) {
     let address = azurite.address.clone();
+    // Azurite only emulates the storage, so a mock describes the cloud's endpoints.
     let gateway = Gateway::start(move |request| match request.header("host") {
         "account.blob.cloud.test" => request.forward(&address),
         _ => describe_cloud(),
     });
     let (clone, container) = (FreshClone::new(&gateway), tool.name());
     create_container(azurite, container);
+    // `both` will have state in `default` and `dev`, `net` only in `prod`, and `new` none at all.
     // The key of `net` is a prefix of the key of `both`, which must not mix up their workspaces.
     for (stack, key) in [
         ("both", "live/a b.tfstate"),
@@ -98,8 +107,8 @@ fn write_and_read(tool: Tool, azurite: &Server) {
     ] {
         clone.add_stack(stack, &backend(container, key));
     }
-    for (name, count) in [("both", 1), ("both@dev", 2), ("net@prod", 3)] {
-        clone.apply(tool, name, count, WITH_KEY);
+    for (name, resources) in [("both", 1), ("both@dev", 2), ("net@prod", 3)] {
+        clone.apply(tool, name, resources, WITH_KEY);
     }
     if tool == Tool::OpenTofu {
         clone.add_stack("secret", &(backend(container, "secret") + ENCRYPTION));
@@ -107,7 +116,7 @@ fn write_and_read(tool: Tool, azurite: &Server) {
     }
 
     // Azurite's own log has one line for each request.
-    let writes = || {
+    let count_writes = || {
         let log = azurite.log();
         let own = log
             .lines()
@@ -115,8 +124,9 @@ fn write_and_read(tool: Tool, azurite: &Server) {
         own.filter(|line| !line.contains("\"GET ") && !line.contains("\"HEAD "))
             .count()
     };
-    let writes_before = writes();
-    assert!(writes_before > 3);
+    let writes_before = count_writes();
+    assert!(writes_before > 3, "the log doesn't show the applies");
+    // Both the account key and a read-only SAS token can fetch the state.
     let read_only = signature("rl");
     for variables in [WITH_KEY, &[CLOUD, ("ARM_SAS_TOKEN", &read_only)]] {
         assert_eq!(
@@ -145,12 +155,20 @@ fn write_and_read(tool: Tool, azurite: &Server) {
             1
         );
     }
-    let wrong = clone.refresh("both", &[CLOUD, ("ARM_ACCESS_KEY", "d3Jvbmc=")]);
-    assert!(wrong.err.contains("returned 403 Forbidden"), "{wrong:?}");
+    // A wrong key and a missing container are errors, not missing state.
+    let wrong_key = clone.refresh("both", &[CLOUD, ("ARM_ACCESS_KEY", "d3Jvbmc=")]);
+    assert!(
+        wrong_key.err.contains("returned 403 Forbidden"),
+        "{wrong_key:?}"
+    );
     clone.add_stack("lost", &backend("lost", "a"));
-    let lost = clone.refresh("lost --workspace default", WITH_KEY);
-    assert!(lost.err.contains("(ContainerNotFound)"), "{lost:?}");
+    let no_container = clone.refresh("lost --workspace default", WITH_KEY);
+    assert!(
+        no_container.err.contains("(ContainerNotFound)"),
+        "{no_container:?}"
+    );
     if tool == Tool::OpenTofu {
+        // Only `tofu` can decrypt state, so put it on the `PATH`.
         let path = tool.search_path();
         let variables = [WITH_KEY, &[("PATH", path.to_str().unwrap())]].concat();
         let run = clone.refresh("secret --all-workspaces", &variables);
@@ -163,6 +181,6 @@ fn write_and_read(tool: Tool, azurite: &Server) {
                 .contains("the backend wasn't read directly, because the state is encrypted")
         );
     }
-    assert_eq!(writes(), writes_before, "{}", azurite.log());
+    assert_eq!(count_writes(), writes_before, "{}", azurite.log());
     crate::refresh::scan_for_secrets(clone.files.root());
 }

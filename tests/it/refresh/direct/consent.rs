@@ -1,5 +1,10 @@
 //! Tests that the user's consent to fetch state applies to a single repository, no matter how the
-//! fetch is started. The answer is `keep` (fetch and keep current), `once` or `never`.
+//! fetch is started. The user's *answer* to the editor's prompt is `keep` (fetch, and keep polling
+//! in the background), `once` or `never`.
+//!
+//! `aws::start` creates a mock S3 bucket with a state of serial 1 at each key. `clone.start_editor`
+//! takes the folders to open, where `""` is the directory that contains all repositories, and
+//! `refresh` executes the language server's `gantrycd.refresh` command.
 
 use std::fs;
 
@@ -16,18 +21,19 @@ use crate::refresh::editor_steps::{
     POLL_INTERVAL, assert_no_message, choose, refresh, take_message,
 };
 
-const BOTH: &[&str] = &["own", "other"];
+const BOTH_REPOSITORIES: &[&str] = &["own", "other"];
 
 /// An LSP error code.
 const INVALID_PARAMS: i64 = -32602;
 
-/// Creates the repositories `own` and `other`. Fetching `other` would both send a request and run
-/// the fake `tofu`, so that tests can detect either.
+/// Creates the repositories `own` and `other`, each with a stack `a` in the mock bucket that has a
+/// `main.tf` and a `topic.tf`. `other` also has a stack `b` that takes the fake `tofu` to read, so
+/// fetching `other` would both send a request and run a program.
 fn two_repositories(gateway: &Gateway) -> FreshClone<'_> {
     let clone = FreshClone::new(gateway);
     clone.files.remove("gantrycd.hcl");
     clone.install_fake_tool();
-    for name in BOTH {
+    for name in BOTH_REPOSITORIES {
         clone.files.write(&format!("{name}/.git/config"), "");
         clone.add_s3_stack(&format!("{name}/a"), "");
     }
@@ -56,7 +62,7 @@ fn refuse_other(clone: &FreshClone) {
     );
 }
 
-/// Asserts that no state of `other` was requested, and that `tofu` didn't run.
+/// Asserts that nothing named `other` was requested from the bucket, and that `tofu` didn't run.
 #[track_caller]
 fn assert_other_is_untouched(clone: &FreshClone) {
     let requests = clone.gateway.take_requests();
@@ -70,11 +76,11 @@ fn assert_other_is_untouched(clone: &FreshClone) {
 }
 
 #[test]
-fn refresh_command_skips_a_refused_repository_in_a_multi_root_workspace() {
+fn refresh_command_skips_a_repository_where_the_user_declined_fetching() {
     let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
     refuse_other(&clone);
-    let mut editor = clone.start_editor(BOTH, LOGGED_IN);
+    let mut editor = clone.start_editor(BOTH_REPOSITORIES, LOGGED_IN);
     editor.open("own/a/topic.tf");
     let quick_fix = list_commands(&mut editor, "own/a/topic.tf")[0]["arguments"][0].clone();
     editor.open("other/a/topic.tf");
@@ -82,10 +88,13 @@ fn refresh_command_skips_a_refused_repository_in_a_multi_root_workspace() {
     // Each case has the command's argument, the number of stacks that it fetches, and the
     // repositories that it reports as refused.
     for (argument, refreshed, refused) in [
+        // The quick fix in `own` only concerns that repository.
         (quick_fix, 1, json!(null)),
         (json!({ "workspaces": "all" }), 1, json!([other])),
         (json!({ "stacks": ["a"], "force": true }), 1, json!([other])),
+        // Only `other` has a stack `b`.
         (json!({ "stacks": ["b"] }), 0, json!([other])),
+        // An answer that names no repository can't override a refusal, so it applies to `own`.
         (json!({ "answer": "keep" }), 1, json!(null)),
         (json!({ "uri": other }), 0, json!([other])),
     ] {
@@ -109,11 +118,11 @@ fn refresh_command_skips_a_refused_repository_in_a_multi_root_workspace() {
 }
 
 #[test]
-fn refusal_also_applies_to_refresh_on_save_and_when_a_parent_folder_is_open() {
+fn declined_repository_is_not_fetched_on_save_or_through_its_parent_folder() {
     let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
     refuse_other(&clone);
-    let mut editor = clone.start_editor(BOTH, LOGGED_IN);
+    let mut editor = clone.start_editor(BOTH_REPOSITORIES, LOGGED_IN);
     editor.configure(json!({ "gantrycd": { "states": { "refresh_on_save": true } } }));
     editor.settle();
     for file in ["other/a/main.tf", "other/b/main.tf", "own/a/main.tf"] {
@@ -133,7 +142,7 @@ fn refusal_also_applies_to_refresh_on_save_and_when_a_parent_folder_is_open() {
 }
 
 #[test]
-fn answer_for_a_nested_repository_does_not_affect_its_parent_folder() {
+fn consent_for_a_nested_repository_does_not_apply_to_its_parent_folder() {
     let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
     let mut editor = clone.start_editor(&[""], LOGGED_IN);
@@ -147,10 +156,11 @@ fn answer_for_a_nested_repository_does_not_affect_its_parent_folder() {
 }
 
 #[test]
-fn answer_without_a_uri_applies_to_the_repository_of_the_active_file() {
+fn consent_without_a_uri_applies_to_the_repository_of_the_active_file() {
     let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
-    let mut editor = clone.start_editor(BOTH, LOGGED_IN);
+    let mut editor = clone.start_editor(BOTH_REPOSITORIES, LOGGED_IN);
+    // Without an open file, it is unclear which repository the answer is for.
     let refusal = editor.execute("gantrycd.refresh", json!([{ "answer": "keep" }]));
     assert_eq!(refusal.unwrap_err()["code"], INVALID_PARAMS);
     editor.open("own/a/topic.tf");
@@ -172,6 +182,7 @@ fn retry_fetches_only_the_stacks_that_failed() {
     let mut editor = clone.start_editor(&[""], LOGGED_IN);
     choose(&mut editor, "Fetch once");
     assert!(editor.status()["fetchFailure"].is_string());
+    // This stack is added after the failure, so the retry must not fetch it.
     clone.install_fake_tool();
     clone.add_stack("a/other", HTTP);
     editor.report_files(&["a/other/main.tf"]);
@@ -190,8 +201,10 @@ fn consent_file_in_a_newer_format_is_neither_trusted_nor_overwritten() {
     let newer = r#"{"version":9,"root":"","answer":"keep","backends":[]}"#;
     clone.home.write(&consent_file(&clone, "other"), newer);
     let mut editor = clone.start_editor(&["other"], LOGGED_IN);
+    // The stored `keep` is ignored, so the user is prompted. The new answer can't be saved.
     choose(&mut editor, "Not for this repository");
     assert!(take_message(&mut editor).contains("only applies until the server stops"));
+    // Also open `own`. The unsaved answer still protects `other`.
     editor.change_folders(&["own"], &[]);
     assert_eq!(refresh(&mut editor, json!({}))["refreshed"], 1);
     editor.advance(POLL_INTERVAL);
@@ -206,6 +219,8 @@ fn consent_files_from_earlier_releases_are_still_honored() {
     }
 }
 
+/// Creates one repository for each answer, named after it, with the consent file that `release`
+/// wrote.
 fn assert_answers_are_honored(release: Release) {
     let (gateway, _) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
@@ -218,9 +233,11 @@ fn assert_answers_are_honored(release: Release) {
     }
     let list_fetched = || answers.map(|answer| !clone.cached_state(answer, "a").is_empty());
     let mut editor = clone.start_editor(&answers, LOGGED_IN);
+    // Nobody is prompted again, and background polls only fetch `keep`.
     editor.advance(10 * POLL_INTERVAL);
     assert_no_message(&mut editor);
     assert_eq!(list_fetched(), [true, false, false], "{release:?}");
+    // An explicit fetch also covers `once`.
     refresh(&mut editor, json!({ "workspaces": "all" }));
     assert_eq!(list_fetched(), [true, false, true], "{release:?}");
 }

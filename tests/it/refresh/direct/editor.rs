@@ -1,4 +1,5 @@
-//! Helpers for testing a language server that fetches state in a fresh clone.
+//! Helpers for testing how the language server fetches state. They extend [`FreshClone`], an
+//! uninitialized repository (`files`) with a home directory (`home`) and no programs on its `PATH`.
 
 use std::fs;
 use std::os::unix::fs::{PermissionsExt as _, symlink};
@@ -12,10 +13,15 @@ use super::FreshClone;
 use super::aws::backend;
 use crate::refresh::editor_steps::{FIRST_POLL_DELAY, choose, position_of, take_message};
 
-/// A backend that only Terraform or OpenTofu can read. `;` stands for a newline.
-pub const HTTP: &str = r#"backend "http" {;address = "https://http.cloud.test/state";}"#;
+/// A backend that only Terraform or OpenTofu can read.
+pub const HTTP: &str = indoc! {r#"
+    backend "http" {
+      address = "https://http.cloud.test/state"
+    }
+"#};
 
-/// A fake `tofu` that logs each subcommand to `~/calls`, and sources `~/hook` if it exists.
+/// A fake `tofu` that logs each subcommand to `~/calls`, and prints `~/state` as every stack's
+/// state. A test can give it side effects by writing shell commands to `~/hook`.
 const FAKE_TOFU: &str = indoc! {r#"
     #!/bin/sh
     case $1 in -chdir=*) shift ;; esac
@@ -28,7 +34,8 @@ const FAKE_TOFU: &str = indoc! {r#"
 "#};
 
 impl FreshClone<'_> {
-    /// Writes a stack whose state key is its name. Its `topic.tf` has a resource to hover over.
+    /// Writes a stack with an `s3` backend, whose key is the stack's name and which has these extra
+    /// `arguments`. Its `topic.tf` has a resource to hover over.
     pub(super) fn add_s3_stack(&self, stack: &str, arguments: &str) {
         self.add_stack(stack, &backend(stack, arguments));
         let topic = formatdoc! {r#"
@@ -39,6 +46,7 @@ impl FreshClone<'_> {
         self.files.write(&format!("{stack}/topic.tf"), topic);
     }
 
+    /// Puts [`FAKE_TOFU`] and a shell on the `PATH`.
     pub(super) fn install_fake_tool(&self) {
         self.home.write("bin/tofu", FAKE_TOFU);
         self.home.write("state", state("a", 1));
@@ -57,8 +65,10 @@ impl FreshClone<'_> {
         calls.lines().map(str::to_owned).collect()
     }
 
-    /// Starts a language server for `folders`, and advances its clock to the first background poll.
-    /// It receives no file events, so it must reload the state that it fetches by itself.
+    /// Starts a language server with these environment `variables`, and advances its clock to the
+    /// first background poll. `folders` are relative to `files`, so `""` opens all of it.
+    ///
+    /// The server receives no file events, so it must reload the state that it fetches by itself.
     pub(super) fn start_editor(&self, folders: &[&str], variables: &[(&str, &str)]) -> TestEditor {
         let mut server = self.binary("--log", variables);
         server.arg(self.home.path("log"));
@@ -86,7 +96,9 @@ impl FreshClone<'_> {
         fs::read_to_string(path).unwrap_or_default()
     }
 
+    /// Whether a stack's cached state has this serial.
     pub(super) fn has_serial(&self, stack: &str, serial: u64) -> bool {
+        // The closing brace keeps serial 1 from matching 10.
         let field = format!("\"serial\":{serial}}}");
         self.cached_state("", stack).contains(&field)
     }

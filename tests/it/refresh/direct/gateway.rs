@@ -15,7 +15,8 @@ use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
 
-/// The PKCS #8 header of an Ed25519 key. The gateway's key is all zeros, since it protects nothing.
+/// The PKCS #8 header of the Ed25519 key for `certificates/host.pem`. The key itself is 32 zero
+/// bytes, since it protects nothing.
 const KEY_HEADER: &[u8] = b"\x30\x2e\x02\x01\x00\x30\x05\x06\x03\x2b\x65\x70\x04\x22\x04\x20";
 
 /// An HTTP request that the gateway has intercepted.
@@ -30,8 +31,10 @@ pub struct Request {
 }
 
 impl Request {
+    /// Parses a request, or returns `None` if the connection closes first.
     fn read(stream: impl Read) -> Option<Self> {
         let (mut reader, mut head) = (BufReader::new(stream), String::new());
+        // Read up to the blank line that ends the headers.
         while reader.read_line(&mut head).ok()? > "\r\n".len() {}
         let mut words = head.split(' ');
         let headers = head.lines().filter_map(|line| line.split_once(": "));
@@ -44,6 +47,7 @@ impl Request {
         };
         request.body = vec![0; request.header("content-length").parse().unwrap_or(0)];
         reader.read_exact(&mut request.body).ok()?;
+        // Store a chunked body as a plain one, so that `forward` can send it on.
         if request.headers.remove("transfer-encoding").is_some() {
             request.body = read_chunks(reader)?;
             let length = request.body.len().to_string();
@@ -72,6 +76,7 @@ impl Request {
         field.map(|field| decode(field.1)).unwrap_or_default()
     }
 
+    /// Returns the bearer token in the `Authorization` header.
     pub fn bearer(&self) -> &str {
         self.header("authorization").trim_start_matches("Bearer ")
     }
@@ -112,7 +117,7 @@ fn decode(text: &str) -> String {
 }
 
 /// Builds a raw HTTP response. `status` is the status code, optionally followed by headers on lines
-/// of their own, as in `"302\nLocation: /other"`.
+/// of their own, as in `"302\nLocation: /other"`. The reason phrase is always `X`.
 pub fn respond(status: &str, body: impl ToString) -> Vec<u8> {
     let (code, headers) = status.split_at(3);
     let body = body.to_string();
@@ -201,6 +206,7 @@ pub fn authority_file() -> PathBuf {
     paths::repository().join("tests/it/refresh/direct/certificates/authority.pem")
 }
 
+/// Builds the TLS configuration, which presents the same test certificate for every host.
 fn configure_tls() -> Arc<ServerConfig> {
     let certificate =
         CertificateDer::from_pem_slice(include_bytes!("certificates/host.pem")).unwrap();

@@ -1,5 +1,9 @@
-//! Tests how `refresh` authenticates to Google Cloud and reads a `gcs` backend without Terraform or
-//! OpenTofu, using a mock. In backend arguments, `;` stands for a newline.
+//! Tests how `refresh` authenticates to Google Cloud and reads a `gcs` backend itself. `STACK@NAME`
+//! is a stack's Terraform workspace `NAME`.
+//!
+//! A `FreshClone` is an uninitialized repository on a machine without `terraform` or `tofu`, whose
+//! requests all go to the mock behind a `Gateway`. `clone.message` runs `refresh --all --force`
+//! with the given environment variables, and returns the only stack's result.
 
 use std::process::Stdio;
 use std::time::{Duration, Instant};
@@ -10,7 +14,7 @@ use gantrycd_support::example::Example;
 use gantrycd_support::mock::state;
 use gantrycd_support::programs::Tool;
 use gantrycd_support::tools;
-use indoc::indoc;
+use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
 use super::gateway::{Gateway, Request, respond};
@@ -42,8 +46,9 @@ const OBJECTS: [&str; 8] = [
 /// `reader` can read the bucket, and `source` can only impersonate the account that does.
 fn answer(request: &Request) -> Vec<u8> {
     let token = |token: &str| respond("200", json!({ "access_token": token }));
-    let place = request.host_and_path();
-    match &*place {
+    let url = request.host_and_path();
+    match &*url {
+        // Tokens are issued for two users, a service account's JWT and a CI job's OIDC token.
         "login.cloud.test/token" if request.field("refresh_token") == "user" => token("reader"),
         "login.cloud.test/token" if request.field("refresh_token") == "admin" => token("source"),
         "login.cloud.test/token" if !request.field("assertion").is_empty() => token("reader"),
@@ -55,6 +60,7 @@ fn answer(request: &Request) -> Vec<u8> {
         "login.cloud.test/impersonate" if request.bearer() == "source" => {
             respond("200", json!({ "accessToken": "reader" }))
         }
+        // The CI system exchanges its request token `runner` for the OIDC token `job`.
         "pipeline.cloud.test/" if request.bearer() == "runner" => {
             respond("200", json!({ "value": "job" }))
         }
@@ -63,33 +69,39 @@ fn answer(request: &Request) -> Vec<u8> {
             let prefix = request.field("prefix");
             let names = OBJECTS.iter().filter_map(|it| it.strip_prefix(&prefix));
             let names = Vec::from_iter(names.filter(|name| !name.contains('/')));
-            let at: usize = request.field("pageToken").parse().unwrap_or(0);
-            let page = names.get(at).map_or(json!({}), |name| {
+            let index: usize = request.field("pageToken").parse().unwrap_or(0);
+            let page = names.get(index).map_or(json!({}), |name| {
                 let items = json!([{ "name": format!("{prefix}{name}") }]);
-                json!({ "items": items, "nextPageToken": (at + 1).to_string() })
+                json!({ "items": items, "nextPageToken": (index + 1).to_string() })
             });
             respond("200", page)
         }
-        _ => match place.strip_prefix("storage.cloud.test/storage/v1/b/bk/o/") {
+        _ => match url.strip_prefix("storage.cloud.test/storage/v1/b/bk/o/") {
             Some(name) if OBJECTS.contains(&name) => respond("200", state(name, 1)),
             _ => respond("404", ""),
         },
     }
 }
 
+/// Returns a `gcs` backend block for the bucket `bk`, with these extra `arguments`.
 fn backend(arguments: &str) -> String {
-    format!(r#"backend "gcs" {{;bucket = "bk";{arguments};}}"#)
+    formatdoc! {r#"
+        backend "gcs" {{
+          bucket = "bk"
+          {arguments}
+        }}
+    "#}
 }
 
 /// Creates a repository with the stack `a`, whose backend has these extra `arguments`.
 fn clone_with_stack<'a>(gateway: &'a Gateway, arguments: &str) -> FreshClone<'a> {
     let clone = FreshClone::new(gateway);
-    clone.add_stack("a", &backend(&format!(r#"prefix = "a";{arguments}"#)));
+    clone.add_stack("a", &backend(&format!("prefix = \"a\"\n{arguments}")));
     clone
 }
 
 /// Builds the credentials that `gcloud auth application-default login` would save.
-fn user(refresh_token: &str) -> Value {
+fn user_credentials(refresh_token: &str) -> Value {
     json!({
         "type": "authorized_user", "client_id": "c", "client_secret": "s",
         "refresh_token": refresh_token, "token_uri": "https://login.cloud.test/token",
@@ -106,9 +118,11 @@ fn external_account(source: Value) -> Value {
 }
 
 #[test]
-fn gcs_is_read_without_writing_and_unfetched_workspaces_are_mentioned() {
+fn gcs_workspaces_are_fetched_with_get_requests_only() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
+    // `both` has state in `default` and in named workspaces, `net` only in `prod`, and `new` none.
+    // The first prefix must be normalized to `both`.
     for (stack, prefix) in [("both", "/x/../both//"), ("net", "net"), ("new", "new")] {
         clone.add_stack(stack, &backend(&format!(r#"prefix = "{prefix}""#)));
     }
@@ -138,9 +152,10 @@ fn gcs_is_read_without_writing_and_unfetched_workspaces_are_mentioned() {
             "net@prod: 1 resource",
         ]
     );
-    let known = clone.refresh("--all", LOGGED_IN);
-    assert!(known.err.contains(&note("`dev`")), "{known:?}");
-    assert_eq!(known.code, Some(0));
+    // `--all` now includes the two `prod` workspaces, so only `dev` is left to mention.
+    let second = clone.refresh("--all", LOGGED_IN);
+    assert!(second.err.contains(&note("`dev`")), "{second:?}");
+    assert_eq!(second.code, Some(0));
 
     // With either of these options, Terraform or OpenTofu would create the missing state.
     let forced = clone.refresh("net new --init --workspace default", LOGGED_IN);
@@ -152,14 +167,16 @@ fn gcs_is_read_without_writing_and_unfetched_workspaces_are_mentioned() {
     assert_eq!(all.out, "4 of 6 stacks refreshed, 2 without state yet\n");
     assert!(!all.err.contains("note"), "{all:?}");
     assert_eq!(gateway.take_posts(), [""; 0]);
-    assert!(scan_for_secrets(clone.files.root()) > 4);
+    // The scan fails if a secret from the state was cached.
+    let scanned_files = scan_for_secrets(clone.files.root());
+    assert!(scanned_files > 4);
 }
 
 #[test]
-fn state_location_comes_from_backend_files_or_the_last_init() {
+fn state_location_is_taken_from_a_backend_file_or_the_last_terraform_init() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
-    // Writes the backend configuration that `init` would have recorded.
+    // Writes the backend configuration that `terraform init` would have recorded.
     let record = |stack: &str, prefix: Value| {
         let config = json!({ "bucket": "bk", "prefix": prefix, "future": null });
         let record = json!({ "backend": { "type": "gcs", "config": config } });
@@ -167,11 +184,17 @@ fn state_location_comes_from_backend_files_or_the_last_init() {
         clone.files.write(&path, record.to_string());
     };
     for (stack, arguments) in [
+        // The prefix differs from the one that `terraform init` recorded.
         ("edited", r#"prefix = "a""#),
+        // The prefix is in a backend file, which takes precedence over the recorded one.
         ("files", ""),
-        ("future", r#"prefix = "a";future = 1"#),
+        // The backend has an argument that we don't know.
+        ("future", "prefix = \"a\"\nfuture = 1"),
+        // There is no prefix, and the directory isn't initialized.
         ("partial", ""),
+        // The prefix was passed to `terraform init`.
         ("passed", ""),
+        // The directory was initialized without a prefix.
         ("root", ""),
         ("unknown", "prefix = var.x"),
     ] {
@@ -184,8 +207,9 @@ fn state_location_comes_from_backend_files_or_the_last_init() {
     record("root", Value::Null);
     let run = clone.refresh("--all", LOGGED_IN);
     for (name, prefix) in [("files@dev", "a/"), ("passed", "both/"), ("root", "")] {
-        let inventory = clone.files.read(&format!(".gantrycd/state/{name}.json"));
-        assert!(inventory.contains(&format!("\"{prefix}default.tfstate\"")));
+        // In the mock, a state's lineage is the name of its object.
+        let cached = clone.files.read(&format!(".gantrycd/state/{name}.json"));
+        assert!(cached.contains(&format!("\"{prefix}default.tfstate\"")));
     }
     for (stack, reason) in [
         ("edited", "the last `init` used a different `prefix`"),
@@ -241,11 +265,15 @@ fn each_supported_type_of_google_credentials_can_fetch_state() {
     assert!(gateway.take_requests().is_empty());
 
     let default_file = ".config/gcloud/application_default_credentials.json";
-    clone.home.write(default_file, user("user").to_string());
+    clone
+        .home
+        .write(default_file, user_credentials("user").to_string());
     assert_eq!(clone.message(&[ENDPOINT]), FETCHED);
     // Listing the workspaces and downloading the state share one token.
     assert_eq!(gateway.take_posts(), ["login.cloud.test/token"]);
-    clone.home.write(default_file, user("expired").to_string());
+    clone
+        .home
+        .write(default_file, user_credentials("expired").to_string());
     assert_eq!(
         clone.message(&[ENDPOINT]),
         "a: login.cloud.test returned 400 Bad Request (invalid_grant): log in again"
@@ -257,12 +285,12 @@ fn each_supported_type_of_google_credentials_can_fetch_state() {
         "format": { "type": "json", "subject_token_field_name": "value" },
     });
     let impersonated = json!({
-        "type": "impersonated_service_account", "source_credentials": user("admin"),
+        "type": "impersonated_service_account", "source_credentials": user_credentials("admin"),
         "service_account_impersonation_url": "https://login.cloud.test/impersonate",
     });
     let file = clone.home.path("credentials.json").display().to_string();
     for credentials in [
-        user("user"),
+        user_credentials("user"),
         impersonated,
         external_account(from_pipeline),
         external_account(json!({ "file": clone.home.path("job") })),
@@ -277,6 +305,7 @@ fn each_supported_type_of_google_credentials_can_fetch_state() {
             assert_eq!(clone.message(&[ENDPOINT, variable]), FETCHED, "{text}");
         }
     }
+    // Credentials that would run a program aren't supported.
     let program = external_account(json!({ "executable": { "command": "x" } })).to_string();
     let refused = clone.message(&[ENDPOINT, ("GOOGLE_CREDENTIALS", &program)]);
     assert!(refused.contains("of an unsupported type"), "{refused}");
@@ -284,7 +313,7 @@ fn each_supported_type_of_google_credentials_can_fetch_state() {
 
 #[test]
 #[ignore = "needs OpenSSL"]
-fn openssl_accepts_the_signature_of_a_service_account() {
+fn service_account_jwt_has_a_signature_that_openssl_accepts() {
     tools::require(&["openssl"]);
     let gateway = Gateway::start(answer);
     let clone = clone_with_stack(&gateway, "");
@@ -317,13 +346,15 @@ fn openssl_accepts_the_signature_of_a_service_account() {
 fn repository_cannot_redirect_google_credentials_to_another_host() {
     let gateway = Gateway::start(answer);
     let endpoint = format!(r#"storage_custom_endpoint = "{}""#, ENDPOINT.1);
-    let own_token = format!(r#"{endpoint};access_token = "reader""#);
+    let own_token = format!("{endpoint}\naccess_token = \"reader\"");
     let token = ("GOOGLE_OAUTH_ACCESS_TOKEN", "reader");
     let untrusted =
         "the host storage.cloud.test comes from the repository, not from your environment";
     for (arguments, variable, refusal) in [
         (&*endpoint, token, untrusted),
+        // The token is the repository's own, but the encryption key is the user's.
         (&own_token, ("GOOGLE_ENCRYPTION_KEY", "a2V5"), untrusted),
+        // A credentials file in the repository can name any host.
         (
             r#"credentials = "user.json""#,
             ENDPOINT,
@@ -336,7 +367,9 @@ fn repository_cannot_redirect_google_credentials_to_another_host() {
         ),
     ] {
         let clone = clone_with_stack(&gateway, arguments);
-        clone.files.write("a/user.json", user("user").to_string());
+        clone
+            .files
+            .write("a/user.json", user_credentials("user").to_string());
         let external = external_account(json!({ "file": "~/job" }));
         clone.files.write("a/external.json", external.to_string());
         let message = clone.message(&[variable]);
@@ -359,16 +392,19 @@ fn customer_supplied_encryption_key_is_sent_with_the_download() {
     assert_eq!(clone.message(LOGGED_IN), FETCHED);
     let download = gateway.take_requests().pop().unwrap();
     assert_eq!(download.header("x-goog-encryption-key"), "YWJj");
+    // The SHA-256 digest of the decoded key, `abc`.
     let hash = "ungWv48Bz+pBQUDeXa4iI7ADYaOWF3qctBD/YfIAFa0=";
     assert_eq!(download.header("x-goog-encryption-key-sha256"), hash);
 }
 
-/// Mocks buckets that each fail in the way that their name describes.
+/// Mocks buckets that each fail in the way that their name describes. `busy` only fails once, and
+/// `unlisted` only denies listing.
 fn misbehave(request: &Request) -> Vec<u8> {
     static BUSY: std::sync::Once = std::sync::Once::new();
-    let place = request.host_and_path();
-    let (is_list, mut is_busy) = (place.ends_with("/o"), false);
-    match place.split('/').nth(4).unwrap() {
+    let url = request.host_and_path();
+    let (is_list, mut is_busy) = (url.ends_with("/o"), false);
+    let bucket = url.split('/').nth(4).unwrap();
+    match bucket {
         "denied" => return respond("403", SECRET),
         "missing" => return respond("404", ""),
         "unlisted" if is_list => return respond("403", ""),
@@ -381,6 +417,7 @@ fn misbehave(request: &Request) -> Vec<u8> {
         "moved" => return respond("307\nLocation: https://other.cloud.test/", ""),
         "page" => return respond("200", format!("<html>{SECRET}")),
         "silent" => std::thread::sleep(Duration::from_secs(3600)),
+        // Any other request succeeds.
         _ => {}
     }
     respond(if is_busy { "429" } else { "200" }, state("a", 1))
@@ -388,7 +425,12 @@ fn misbehave(request: &Request) -> Vec<u8> {
 
 /// Writes a stack that uses the [`misbehave`] bucket of the same name.
 fn add_failing_stack(clone: &FreshClone, name: &str) {
-    let block = format!(r#"backend "gcs" {{;bucket = "{name}";prefix = "a";}}"#);
+    let block = formatdoc! {r#"
+        backend "gcs" {{
+          bucket = "{name}"
+          prefix = "a"
+        }}
+    "#};
     clone.add_stack(name, &block);
 }
 
@@ -414,11 +456,13 @@ fn gcs_failure_is_never_mistaken_for_empty_state() {
         for (message, start) in run.stack_messages().iter().zip(expected) {
             assert!(message.starts_with(start), "{message}");
         }
+        // Naming a workspace makes the listing unnecessary.
         let has_note = run
             .err
             .contains("note: unlisted: its workspaces could not be listed");
         assert_eq!(has_note, arguments == "--all");
     }
+    // The redirect to another host wasn't followed.
     let requests = gateway.take_requests();
     assert!(
         requests
@@ -439,6 +483,7 @@ fn request_to_an_unresponsive_backend_ends_on_timeout_or_interrupt() {
     });
     let deadline = Instant::now() + Duration::from_secs(100);
     tools::run(std::process::Command::new("kill").arg(process.id().to_string()));
+    // 130 is the exit code of an interrupted command.
     assert_eq!(
         tools::wait_or_kill(&mut process, deadline).code(),
         Some(130)
@@ -459,7 +504,7 @@ fn request_to_an_unresponsive_backend_ends_on_timeout_or_interrupt() {
 fn encrypted_state_falls_back_to_tofu_with_a_note() {
     let encrypted = json!({ "serial": 1, "encrypted_data": "eA==", "encryption_version": "v0" });
     let gateway = Gateway::start(move |request| match request.host_and_path() {
-        place if place.ends_with(".tfstate") => respond("200", &encrypted),
+        url if url.ends_with(".tfstate") => respond("200", &encrypted),
         _ => answer(request),
     });
     Tool::OpenTofu.require();
@@ -469,6 +514,7 @@ fn encrypted_state_falls_back_to_tofu_with_a_note() {
         "a",
         &[LOGGED_IN, &[("PATH", path.to_str().unwrap())]].concat(),
     );
+    // `tofu` is expected to fail here. What matters is that it was tried.
     assert!(
         run.stack_messages()[0].starts_with("a: `tofu` failed"),
         "{run:?}"
@@ -481,7 +527,7 @@ fn encrypted_state_falls_back_to_tofu_with_a_note() {
 }
 
 #[test]
-fn an_unchanged_generation_is_not_downloaded() {
+fn gcs_object_with_an_unchanged_generation_is_not_downloaded_again() {
     let gateway = Gateway::start(|request| {
         // The test chooses the object's generation by passing it as the access token.
         let generation = request.bearer();
@@ -498,12 +544,14 @@ fn an_unchanged_generation_is_not_downloaded() {
         }
     });
     let clone = clone_with_stack(&gateway, "");
-    // `expected` is whether the state is reported as unchanged, and the number of requests.
-    for (arguments, generation, expected) in [
-        ("a", "1", (false, 2)),
-        ("a", "1", (true, 1)),
-        ("a --workspace default", "1", (true, 1)),
-        ("a", "2", (false, 2)),
+    for (arguments, generation, is_unchanged, request_count) in [
+        // The first fetch lists the bucket and downloads the state.
+        ("a", "1", false, 2),
+        // The listing shows that the generation is the same.
+        ("a", "1", true, 1),
+        // Without a listing, a conditional download shows that.
+        ("a --workspace default", "1", true, 1),
+        ("a", "2", false, 2),
     ] {
         let run = clone.refresh(
             arguments,
@@ -512,13 +560,13 @@ fn an_unchanged_generation_is_not_downloaded() {
         assert_eq!(run.stack_messages(), [FETCHED]);
         assert_eq!(
             (run.out.contains("unchanged"), gateway.take_requests().len()),
-            expected
+            (is_unchanged, request_count)
         );
     }
 }
 
 #[test]
-fn direct_read_respects_proxy_universe_domain_and_terragrunt_token_settings() {
+fn gcs_is_only_read_directly_if_terraform_would_connect_the_same_way() {
     let gateway = Gateway::start(answer);
     let other = Gateway::start(answer);
     let clone = clone_with_stack(&gateway, "");

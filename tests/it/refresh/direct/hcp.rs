@@ -1,5 +1,9 @@
-//! Tests for reading state from HCP Terraform's API, using a mock that real Terraform and OpenTofu
-//! also accept. In backend arguments, `;` stands for a newline.
+//! Tests how `refresh` reads state from HCP Terraform's API, using a mock that real Terraform and
+//! OpenTofu also accept. `STACK@NAME` is a stack's workspace `NAME`.
+//!
+//! A `FreshClone` is an uninitialized repository on a machine without `terraform` or `tofu`, whose
+//! requests all go to the mock behind a `Gateway`. `clone.message` runs `refresh --all --force`
+//! with the given environment variables, and returns the only stack's result.
 
 use gantrycd_support::mock::state;
 use gantrycd_support::programs::with_each_tool;
@@ -11,6 +15,7 @@ use super::{FreshClone, without_serials};
 
 const HOST: &str = "my-app.cloud.test";
 
+/// The variable with the API token for [`HOST`]. `__` stands for a hyphen, and `_` for a dot.
 const TOKEN: (&str, &str) = ("TF_TOKEN_my__app_cloud_test", "mine");
 
 /// Each workspace's name, `team` tag and project. Its index is also the serial of its state.
@@ -28,6 +33,7 @@ const WORKSPACES: [(&str, &str, &str); 8] = [
     ("signed", "", "main"),
 ];
 
+/// Returns the API's description of one of the [`WORKSPACES`].
 fn workspace((name, team, _): &(&str, &str, &str)) -> Value {
     let tags = Vec::from_iter((!team.is_empty()).then_some("team"));
     let version = (*name != "empty").then(|| json!({ "type": "state-versions", "id": name }));
@@ -40,6 +46,7 @@ fn workspace((name, team, _): &(&str, &str, &str)) -> Value {
 
 /// Lists the workspaces that match the request's filters, one per page.
 fn list_workspaces(request: &Request) -> Value {
+    // A filter that the request omits matches everything.
     let matches = |field: &str, value: &str| ["", value].contains(&&*request.field(field));
     let matching = WORKSPACES.iter().filter(|(name, team, project)| {
         name.contains(&request.field("search[name]"))
@@ -57,8 +64,9 @@ fn list_workspaces(request: &Request) -> Value {
 /// Mocks the API on [`HOST`], and the host `archive.cloud.test` that stores the state files.
 fn answer(request: &Request) -> Vec<u8> {
     let position = |name: &str| WORKSPACES.iter().position(|it| it.0 == name);
-    let place = request.host_and_path();
-    let data = match Vec::from_iter(place.split('/'))[..] {
+    let url = request.host_and_path();
+    let data = match Vec::from_iter(url.split('/'))[..] {
+        // Service discovery. Any host other than `HOST` claims that its API is somewhere else.
         [host, ".well-known", "terraform.json"] => {
             let foreign = "https://other.cloud.test/api/v2/";
             let api = if host == HOST { "/api/v2/" } else { foreign };
@@ -104,19 +112,25 @@ fn answer(request: &Request) -> Vec<u8> {
 /// Writes a stack with a `cloud` or `backend "remote"` block. `workspaces` is the body of its
 /// `workspaces` block.
 fn add_stack(clone: &FreshClone, stack: &str, block: &str, workspaces: &str) {
-    let location = format!(r#"hostname = "{HOST}";organization = "acme""#);
-    clone.add_stack(
-        stack,
-        &format!("{block} {{;{location};workspaces {{;{workspaces};}};}}"),
-    );
+    let block = formatdoc! {r#"
+        {block} {{
+          hostname = "{HOST}"
+          organization = "acme"
+          workspaces {{
+            {workspaces}
+          }}
+        }}
+    "#};
+    clone.add_stack(stack, &block);
 }
 
 const REMOTE: &str = r#"backend "remote""#;
 
-/// The ways to select several workspaces, as arguments for [`add_stack`].
+/// The ways to select several workspaces. Each has a stack name, a block type and the body of the
+/// `workspaces` block.
 const SELECTIONS: [(&str, &str, &str); 4] = [
     ("prefix", REMOTE, r#"prefix = "app-""#),
-    ("project", "cloud", r#"tags = ["team"];project = "live""#),
+    ("project", "cloud", "tags = [\"team\"]\nproject = \"live\""),
     ("tags", "cloud", r#"tags = ["team"]"#),
     ("values", "cloud", r#"tags = { team = "data" }"#),
 ];
@@ -137,6 +151,7 @@ fn selected_workspaces_are_fetched_with_get_requests_only() {
         add_stack(&clone, name, block, &format!(r#"name = "{name}""#));
     }
     add_stack(&clone, "none", "cloud", r#"tags = ["other"]"#);
+    // This stack takes its whole configuration from the environment.
     clone.add_stack("variable", "cloud {}");
     let variables = [
         TOKEN,
@@ -168,7 +183,9 @@ fn selected_workspaces_are_fetched_with_get_requests_only() {
         ["values@solo: there is no workspace `solo` in values: the backend has `my-app-db`"]
     );
     assert_eq!(gateway.take_posts(), [""; 0]);
-    assert!(crate::refresh::scan_for_secrets(clone.files.root()) > 10);
+    // The scan fails if a secret from the state was cached.
+    let scanned_files = crate::refresh::scan_for_secrets(clone.files.root());
+    assert!(scanned_files > 10);
 }
 
 #[test]
@@ -177,9 +194,10 @@ fn refresh_finds_the_same_workspaces_as_terraform_workspace_list() {
     with_each_tool(|tool| {
         let gateway = Gateway::start(answer);
         let clone = FreshClone::new(&gateway);
+        // This covers every selection except `values`, whose tags are a map.
         for (stack, block, workspaces) in &SELECTIONS[..3] {
             add_stack(&clone, stack, block, workspaces);
-            let fresh = without_serials(&clone.refresh(stack, &[TOKEN]));
+            let before_init = without_serials(&clone.refresh(stack, &[TOKEN]));
             let selected = if *block == REMOTE { "prod" } else { "app-prod" };
             clone.run_tool(tool, stack, "init", &[TOKEN, ("TF_WORKSPACE", selected)]);
             let mut list = tool.command(&clone.files.path(stack));
@@ -187,7 +205,7 @@ fn refresh_finds_the_same_workspaces_as_terraform_workspace_list() {
             let list = gantrycd_support::tools::run(list.envs([TOKEN]));
             let names = list.split_whitespace().filter(|name| *name != "*");
             let expected = Vec::from_iter(names.map(|name| format!("{stack}@{name}: 1 resource")));
-            assert_eq!(fresh, expected);
+            assert_eq!(before_init, expected);
             // The result is the same now that `init` has recorded the backend.
             assert_eq!(without_serials(&clone.refresh(stack, &[TOKEN])), expected);
         }
@@ -201,6 +219,7 @@ fn hcp_terraform_token_is_never_sent_to_another_host() {
     for name in ["solo", "signed", "plain"] {
         add_stack(&clone, name, "cloud", &format!(r#"name = "{name}""#));
     }
+    // There is no token for `other`. There is one for `relay`, but its API is on yet another host.
     for host in ["other", "relay"] {
         let text = clone.files.read("solo/main.tf").replace("my-app", host);
         clone.files.write(&format!("{host}/main.tf"), text);
@@ -217,6 +236,7 @@ fn hcp_terraform_token_is_never_sent_to_another_host() {
     ));
     assert_eq!(messages[3..], ["signed: 1 resource", "solo: 1 resource"]);
     let requests = gateway.take_requests();
+    // Each request to another host is listed with its `Authorization` header, which must be empty.
     let elsewhere = requests.iter().filter(|it| it.header("host") != HOST);
     let mut elsewhere =
         Vec::from_iter(elsewhere.map(|it| it.host_and_path() + it.header("authorization")));
@@ -264,6 +284,8 @@ fn token_is_read_from_terraform_and_opentofu_cli_configuration() {
         );
         clone.home.remove(file);
     }
+    // An outdated token in `.terraformrc` is overridden by the environment variable and by the file
+    // from `terraform login`, unless `TF_CLI_CONFIG_FILE` selects `.terraformrc` alone.
     clone.home.write(".terraformrc", block("old"));
     let refused = format!("a: {HOST} returned 401 Unauthorized: log in again");
     assert_eq!(clone.message(&[]), refused);
@@ -279,9 +301,10 @@ fn token_is_read_from_terraform_and_opentofu_cli_configuration() {
 }
 
 #[test]
-fn an_unchanged_state_version_is_not_downloaded() {
+fn unchanged_state_version_is_not_downloaded_again() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
+    // Switching workspaces needs a download, although all of the mock's have the same version ID.
     for (name, is_downloaded) in [("solo", true), ("solo", false), ("signed", true)] {
         add_stack(&clone, "a", "cloud", &format!(r#"name = "{name}""#));
         assert_eq!(clone.refresh("a", &[TOKEN]).code, Some(0));

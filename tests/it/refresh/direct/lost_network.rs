@@ -1,5 +1,9 @@
 //! Tests how the language server fetches state when a connection breaks or the backend never
 //! responds.
+//!
+//! A `FreshClone` is an uninitialized repository whose requests all go to the mock behind a
+//! `Gateway`. `keep_current` consents to fetching and background polling, and returns the message
+//! that follows. `Hold::Network` keeps the test editor from waiting for a fetch that hangs.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -20,9 +24,9 @@ use crate::refresh::editor_steps::{SLOW_POLL_INTERVAL, choose, refresh, take_mes
 /// Starts a mock S3 bucket. Requests that arrive while the returned flag is set hang forever.
 fn start_bucket() -> (Gateway, Arc<AtomicBool>) {
     let flag = Arc::<AtomicBool>::default();
-    let is_silent = flag.clone();
+    let is_hanging = flag.clone();
     let gateway = Gateway::start(move |request| {
-        if is_silent.load(Ordering::SeqCst) {
+        if is_hanging.load(Ordering::SeqCst) {
             loop {
                 std::thread::park();
             }
@@ -35,6 +39,8 @@ fn start_bucket() -> (Gateway, Arc<AtomicBool>) {
     (gateway, flag)
 }
 
+/// Writes the stacks `a` and `b`, and starts a language server, which polls their state at once if
+/// the user has consented earlier.
 fn start_editor(clone: &FreshClone) -> TestEditor {
     clone.add_s3_stack("a", "");
     clone.add_s3_stack("b", "");
@@ -43,18 +49,18 @@ fn start_editor(clone: &FreshClone) -> TestEditor {
 
 #[test]
 fn manual_fetch_cancels_a_hanging_background_poll() {
-    let (gateway, is_silent) = start_bucket();
+    let (gateway, is_hanging) = start_bucket();
     let clone = FreshClone::new(&gateway);
     let mut editor = start_editor(&clone);
     keep_current(&mut editor);
     gateway.take_requests();
-    is_silent.store(true, Ordering::SeqCst);
+    is_hanging.store(true, Ordering::SeqCst);
     editor.hold(Hold::Network);
     editor.advance(SLOW_POLL_INTERVAL);
     wait_until("the poll sends a request", || {
         !gateway.take_requests().is_empty()
     });
-    is_silent.store(false, Ordering::SeqCst);
+    is_hanging.store(false, Ordering::SeqCst);
     let params = json!({ "command": "gantrycd.refresh", "arguments": [{ "stacks": ["a"] }] });
     let id = editor.send_request("workspace/executeCommand", params);
     editor.release(Hold::Network);
@@ -66,22 +72,23 @@ fn manual_fetch_cancels_a_hanging_background_poll() {
 #[test]
 #[ignore = "waits for 15 seconds"]
 fn background_poll_waits_only_once_for_an_unresponsive_backend() {
-    let (gateway, is_silent) = start_bucket();
+    let (gateway, is_hanging) = start_bucket();
     let clone = FreshClone::new(&gateway);
     keep_current(&mut start_editor(&clone));
     gateway.take_requests();
-    is_silent.store(true, Ordering::SeqCst);
+    is_hanging.store(true, Ordering::SeqCst);
     let status = start_editor(&clone).status().to_string();
     assert!(status.contains("didn't respond within 15 s"), "{status}");
+    // The two stacks share a bucket, so only one request is sent.
     assert_eq!(gateway.take_requests().len(), 1);
 }
 
 #[test]
 fn withdrawing_consent_cancels_the_running_fetch() {
-    let (gateway, is_silent) = start_bucket();
+    let (gateway, is_hanging) = start_bucket();
     let clone = FreshClone::new(&gateway);
     let mut editor = start_editor(&clone);
-    is_silent.store(true, Ordering::SeqCst);
+    is_hanging.store(true, Ordering::SeqCst);
     editor.hold(Hold::Network);
     choose(&mut editor, "Fetch and keep current");
     wait_until("the fetch sends a request", || {
@@ -99,6 +106,7 @@ fn withdrawing_consent_cancels_the_running_fetch() {
 #[test]
 fn aws_sso_login_is_suggested_only_when_the_token_is_rejected() {
     for (response, cause, needs_login) in [
+        // The connection closes without a response.
         (Vec::new(), "the request to login.cloud.test failed", false),
         (respond("503", ""), "returned 503", false),
         (respond("200", "<html>"), "malformed response", false),

@@ -1,6 +1,11 @@
 //! Tests that failing to find state in S3 isn't taken as proof that the stack was never applied.
 //! `check --require-states` exits with 2 unless every stack has current cached state or is known to
-//! have none. The bucket stores workspace `NAME` of stack `a` at `env:/NAME/a`.
+//! have none.
+//!
+//! `aws::start` creates a mock S3 bucket with a state of serial 1 at each key. The Terraform
+//! workspace `NAME` of stack `a` is called `a@NAME`, and is stored at `env:/NAME/a`. The bucket's
+//! `faults` replace its next responses for objects. `clone.message` runs `refresh --all --force`
+//! with the given environment variables, and returns the only stack's result.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -33,7 +38,8 @@ fn denied_workspace_listing_prints_a_note_and_keeps_cached_workspaces() {
     );
 }
 
-/// OpenTofu hides the denial and lists only `default`.
+/// When listing is denied, OpenTofu hides the error and lists only `default`, which looks as if the
+/// other workspaces had been deleted.
 #[test]
 #[ignore = "needs OpenTofu"]
 fn denied_workspace_listing_keeps_cached_state_when_falling_back_to_tofu() {
@@ -70,13 +76,15 @@ fn missing_state_is_not_taken_as_never_applied_if_listing_is_denied() {
         assert_eq!(clone.refresh(arguments, LOGGED_IN).code, Some(0));
         clone.require_states().code
     };
+    // The state could be in a workspace that we can't see, unless the user names `default`. That
+    // choice only holds until the next refresh.
     assert_eq!(check_after_refresh("--all"), Some(2));
     assert_eq!(check_after_refresh("--all --workspace default"), Some(0));
     assert_eq!(check_after_refresh("--all"), Some(2));
 }
 
 #[test]
-fn a_state_without_resources_does_not_hide_other_workspaces() {
+fn other_workspaces_are_mentioned_if_the_default_state_has_no_resources() {
     let (gateway, bucket) = aws::start(&["env:/prod/a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", ""));
@@ -98,6 +106,7 @@ fn blank_response_fails_and_marks_cached_state_as_outdated() {
         b"HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n".to_vec(),
     ] {
         assert_eq!(clone.refresh("a", LOGGED_IN).code, Some(0));
+        // A blank download is retried twice.
         bucket.lock().faults = vec![blank; 3];
         let message = clone.message(LOGGED_IN);
         assert!(
@@ -117,10 +126,11 @@ fn blank_response_fails_and_marks_cached_state_as_outdated() {
 }
 
 #[test]
-fn state_location_changed_only_by_environment_variables_is_refused() {
+fn refresh_fails_if_environment_variables_change_the_state_location() {
     let (gateway, _) = aws::start(&["prod/a"]);
     let clone = FreshClone::new(&gateway);
     let files = &clone.files;
+    // By default the key is `dev/a`, which has no state. Each `redirect` changes it to `prod/a`.
     clone.add_stack("a", &backend("${var.env}/a", ""));
     files.write("a/env.tf", "variable \"env\" { default = \"dev\" }\n");
     files.write("prod.conf", "key = \"prod/a\"\n");
@@ -147,6 +157,7 @@ fn state_location_changed_only_by_environment_variables_is_refused() {
         assert!(message.starts_with(&expected), "{message}");
     }
     assert!(gateway.take_requests().is_empty());
+    // These leave the key at `dev/a`.
     for harmless in [
         ("TF_VAR_env", "dev"),
         ("TF_VAR_other", "prod"),
@@ -156,7 +167,7 @@ fn state_location_changed_only_by_environment_variables_is_refused() {
         assert_eq!(message(harmless), "a: no state yet");
     }
 
-    // `TF_CLI_ARGS` takes precedence, although it is less specific.
+    // `TF_CLI_ARGS` takes precedence over `TF_CLI_ARGS_init`, although it is less specific.
     let with_both = |general, init| {
         let variables = [("TF_CLI_ARGS", general), ("TF_CLI_ARGS_init", init)];
         clone.message(&[LOGGED_IN, &variables].concat())
@@ -165,15 +176,15 @@ fn state_location_changed_only_by_environment_variables_is_refused() {
     assert_eq!(with_both(dev, prod), "a: no state yet");
     assert!(with_both(prod, dev).contains("the location is s3:states/prod/a"));
 
-    // The fetch succeeds once the settings name the same location.
-    let arguments = indoc! {r#"
+    // The fetch succeeds once `gantrycd.hcl` names the same location as the environment.
+    let backend_config = indoc! {r#"
         stack "a" {
           backend_config = { key = "prod/a" }
         }
     "#};
     for (settings, redirect) in [
         ("variables = { env = \"prod\" }\n", variable),
-        (arguments, option),
+        (backend_config, option),
     ] {
         files.write("gantrycd.hcl", settings);
         assert_eq!(message(redirect), "a: 1 resource, serial 1");
@@ -194,8 +205,11 @@ fn stacks_sharing_an_unresponsive_backend_wait_for_tofu_only_once() {
     for number in 0..9 {
         clone.add_stack(&format!("s{number}"), &backend(&format!("s{number}"), ""));
     }
-    let own_login = r#"access_key = "other";secret_key = "dummy""#;
-    clone.add_stack("other", &backend("other", own_login));
+    let other_credentials = indoc! {r#"
+        access_key = "other"
+        secret_key = "dummy"
+    "#};
+    clone.add_stack("other", &backend("other", other_credentials));
     let settings = indoc! {"
         states {
           timeout_seconds = 1

@@ -1,5 +1,11 @@
 //! Tests for the language server's background polling for newer state. Either an apply shows up in
-//! the editor, or the editor explains why that stack can't be kept current.
+//! the editor, or the editor explains why that stack can't be kept current. A poll must never run a
+//! program.
+//!
+//! `aws::start` creates a mock S3 bucket with a state of serial 1 at each key. Raising a serial
+//! simulates an apply, and the key `env:/NAME/a` holds the Terraform workspace `a@NAME`.
+//! `keep_current` consents to fetching and polling, and returns the message that follows.
+//! `LOGGED_IN` is an environment with an access key, and `ENDPOINTS` one without.
 
 use std::fs;
 
@@ -19,6 +25,7 @@ use crate::refresh::editor_steps::{
     take_message,
 };
 
+/// The file in which `add_s3_stack` declares an `aws_sns_topic` for stack `a`.
 const TOPIC: &str = "a/topic.tf";
 
 /// An AWS profile whose `credential_process` logs `login` and prints the file `~/keys`.
@@ -33,7 +40,7 @@ fn start(clone: &FreshClone, variables: &[(&str, &str)]) -> TestEditor {
 }
 
 /// Makes the default AWS profile get credentials that expire at `expiration` from [`PROCESS`].
-fn use_process(clone: &FreshClone, expiration: &str) {
+fn use_credential_process(clone: &FreshClone, expiration: &str) {
     clone.home.write(".aws/config", PROCESS);
     let keys =
         json!({ "AccessKeyId": "process", "SecretAccessKey": "dummy", "Expiration": expiration });
@@ -55,6 +62,7 @@ fn assert_not_kept_current(clone: &FreshClone, editor: &mut TestEditor, reason: 
         hover.contains(reason) && hover.contains("The cached state of stack `a` is "),
         "{hover}"
     );
+    // The quick fix requests the same fetch as the status does.
     assert_eq!(
         list_commands(editor, TOPIC)[0]["arguments"][0],
         status["refresh"]
@@ -68,7 +76,7 @@ fn polls_reuse_credentials_until_they_expire() {
     let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.install_fake_tool();
-    use_process(&clone, "2099-01-01T00:00:00Z");
+    use_credential_process(&clone, "2099-01-01T00:00:00Z");
     clone.add_s3_stack("a", r#"role_arn = "arn:aws:iam::111122223333:role/r""#);
     let mut editor = start(&clone, &ENDPOINTS);
     assert_eq!(
@@ -80,6 +88,7 @@ fn polls_reuse_credentials_until_they_expire() {
         editor.advance(POLL_INTERVAL);
         assert!(clone.has_serial("a", serial));
     }
+    // The process ran once, and the role was assumed once.
     assert_eq!(clone.take_calls(), ["login"]);
     let requests = gateway.take_requests();
     assert_eq!(
@@ -89,6 +98,7 @@ fn polls_reuse_credentials_until_they_expire() {
             .count(),
         1
     );
+    // A new server has no credentials in memory, and a poll may not run the process.
     drop(editor);
     assert_not_kept_current(
         &clone,
@@ -96,8 +106,10 @@ fn polls_reuse_credentials_until_they_expire() {
         "would run `credential_process`",
     );
 
+    // Removing the role changes the backend, which takes a manual fetch. That fetch obtains
+    // credentials that have already expired, so polls can't reuse them.
     clone.add_s3_stack("a", "");
-    use_process(&clone, "2001-01-01T00:00:00Z");
+    use_credential_process(&clone, "2001-01-01T00:00:00Z");
     let mut editor = start(&clone, &ENDPOINTS);
     assert_not_kept_current(&clone, &mut editor, "its backend is new");
     refresh(&mut editor, json!({}));
@@ -118,6 +130,7 @@ fn first_fetch_warns_about_a_stack_that_polling_cannot_keep_current() {
             backend("a", r#"endpoints = { s3 = "https://own.cloud.test" }"#),
             "comes from the repository, not from your environment",
         ),
+        // There is also an access key in the environment, so the credentials are ambiguous.
         (
             backend("a", r#"profile = "default""#),
             "only Terraform or OpenTofu can choose",
@@ -126,6 +139,7 @@ fn first_fetch_warns_about_a_stack_that_polling_cannot_keep_current() {
         let clone = FreshClone::new(&gateway);
         clone.install_fake_tool();
         clone.add_s3_stack("a", "");
+        // Keep the stack's `topic.tf`, but replace its backend.
         clone.add_stack("a", &block);
         let mut editor = start(&clone, LOGGED_IN);
         let message = keep_current(&mut editor);
@@ -147,7 +161,7 @@ fn first_fetch_warns_about_a_stack_that_polling_cannot_keep_current() {
 }
 
 #[test]
-fn expired_sso_token_is_renewed_by_one_tofu_run_but_never_by_a_poll() {
+fn expired_sso_token_is_renewed_by_a_manual_fetch_but_not_by_a_poll() {
     let stacks = ["a", "b", "c"];
     let (gateway, bucket) = aws::start(&stacks);
     let clone = FreshClone::new(&gateway);
@@ -167,6 +181,7 @@ fn expired_sso_token_is_renewed_by_one_tofu_run_but_never_by_a_poll() {
             sso_region = eu-west-1
         "},
     );
+    // AWS caches the token under the SHA-1 hash of the session name.
     let name = String::from_iter(Sha1::digest("corp").iter().map(|it| format!("{it:02x}")));
     let file = format!(".aws/sso/cache/{name}.json");
     let token = |year| {
@@ -174,6 +189,7 @@ fn expired_sso_token_is_renewed_by_one_tofu_run_but_never_by_a_poll() {
             .to_string()
     };
     clone.home.write(&file, token(2001));
+    // Like the real one, the fake `tofu` renews the token whenever it runs.
     clone
         .home
         .write("hook", format!("echo '{}' > $HOME/{file}", token(2099)));
@@ -181,6 +197,7 @@ fn expired_sso_token_is_renewed_by_one_tofu_run_but_never_by_a_poll() {
         keep_current(&mut start(&clone, &ENDPOINTS)),
         "gantrycd: 3 of 3 stacks refreshed"
     );
+    // One renewal serves all three stacks.
     assert_eq!(clone.take_calls(), ["init", "workspace"]);
 
     clone.home.write(&file, token(2001));
@@ -202,6 +219,8 @@ fn failed_poll_reports_its_cause_and_leaves_cached_state_unchanged() {
     let clone = FreshClone::new(&gateway);
     clone.add_s3_stack("a", "");
     keep_current(&mut start(&clone, LOGGED_IN));
+    // The new workspace `test` is declared but not cached, so `check --require-states` exits with
+    // 2.
     bucket.lock().serials.insert("env:/test/a".into(), 1);
     clone.files.write(
         "gantrycd.hcl",
@@ -209,6 +228,8 @@ fn failed_poll_reports_its_cause_and_leaves_cached_state_unchanged() {
     );
     let read_all = || ["a", "a@prod", "a@test"].map(|stack| clone.cached_state("", stack));
     let before = read_all();
+    // Asserts that a poll reports `problem` in the status, and that neither the poll nor a forced
+    // fetch changes any cached state.
     let assert_unchanged = |variables: &[(&str, &str)], problem: &str| {
         let mut editor = start(&clone, variables);
         let status = editor.status();
@@ -221,7 +242,7 @@ fn failed_poll_reports_its_cause_and_leaves_cached_state_unchanged() {
         assert_eq!(clone.require_states().code, Some(2));
     };
     assert_unchanged(&ENDPOINTS, "no AWS access key, profile or web identity");
-    use_process(&clone, "2099-01-01T00:00:00Z");
+    use_credential_process(&clone, "2099-01-01T00:00:00Z");
     assert_unchanged(&ENDPOINTS, "would run `credential_process`");
     bucket.lock().refuses_lists = true;
     for (fault, problem) in [
@@ -233,10 +254,12 @@ fn failed_poll_reports_its_cause_and_leaves_cached_state_unchanged() {
         (aws::error("404", "NoSuchBucket"), "check the names"),
         (respond("501", ""), "returned 501"),
     ] {
+        // Enough copies to answer every request.
         bucket.lock().faults = vec![fault; 10_000];
         assert_unchanged(LOGGED_IN, problem);
     }
 
+    // Once the backend works again, the first poll fetches the new workspace.
     bucket.lock().faults.clear();
     start(&clone, LOGGED_IN);
     assert!(clone.has_serial("a@test", 1));
@@ -294,13 +317,14 @@ fn polling_notices_new_and_deleted_workspaces_of_a_stack_without_open_files() {
         poll_closed_stacks(&mut editor);
         assert!(clone.has_serial("a", serial));
     }
-    let places: Vec<_> = gateway
+    let urls: Vec<_> = gateway
         .take_requests()
         .iter()
         .map(Request::host_and_path)
         .collect();
+    // The empty key is the one attempt to list the bucket.
     let expected = ["", "a", "a", "a"].map(|key| format!("states.blob.cloud.test/{key}"));
-    assert_eq!(places, expected);
+    assert_eq!(urls, expected);
 }
 
 #[test]
@@ -311,6 +335,7 @@ fn editor_offers_to_replace_cached_state_that_was_rolled_back_or_deleted() {
     bucket.lock().serials.insert("a".into(), 5);
     let mut editor = start(&clone, LOGGED_IN);
     keep_current(&mut editor);
+    // The state is rolled back from serial 5 to 4, which an ordinary fetch refuses to cache.
     bucket.lock().serials.insert("a".into(), 4);
     editor.advance(POLL_INTERVAL);
     let status = editor.status();
@@ -318,6 +343,7 @@ fn editor_offers_to_replace_cached_state_that_was_rolled_back_or_deleted() {
     refresh(&mut editor, status["refresh"].clone());
     assert!(clone.cached_state("", "a").contains("\"serial\":5"));
     let message = choose(&mut editor, "Replace the outdated states");
+    // The editor offers a button instead of mentioning the command-line flag.
     assert!(
         !format!("{message} {status}").contains("--force"),
         "{message}"
@@ -328,6 +354,7 @@ fn editor_offers_to_replace_cached_state_that_was_rolled_back_or_deleted() {
     );
     assert!(clone.has_serial("a", 4));
 
+    // The state is deleted. The second quick fix replaces it with a record that there is none.
     bucket.lock().serials.clear();
     editor.advance(POLL_INTERVAL);
     let status = editor.status().to_string();
@@ -339,7 +366,7 @@ fn editor_offers_to_replace_cached_state_that_was_rolled_back_or_deleted() {
 }
 
 #[test]
-fn only_stacks_that_call_an_open_module_are_polled_and_in_batches() {
+fn stacks_that_call_an_open_module_are_polled_in_batches() {
     let names = Vec::from_iter((0..40).map(|number| format!("s{number:02}")));
     let mut stacks = Vec::from_iter(names.iter().map(String::as_str));
     stacks.push("closed");
@@ -382,11 +409,11 @@ fn count_plans_after_poll(clone: &FreshClone, editor: &mut TestEditor) -> u64 {
     // A poll writes the real time in seconds, which might equal the cached timestamp, so backdate
     // that first.
     const OLD_DATE: u64 = 1_700_000_000;
-    let date = Regex::new(r#""cached_at":\d+"#).unwrap();
+    let cached_at = Regex::new(r#""cached_at":\d+"#).unwrap();
     for stack in ["a", "b", "c"] {
         let file = format!(".gantrycd/state/{stack}.json");
-        let stored = clone.files.read(&file);
-        let older = date.replace(&stored, format!("\"cached_at\":{OLD_DATE}"));
+        let cached = clone.files.read(&file);
+        let older = cached_at.replace(&cached, format!("\"cached_at\":{OLD_DATE}"));
         clone.files.write(&file, &*older);
         editor.report_files(&[&file]);
     }
@@ -425,17 +452,20 @@ fn unchanged_state_is_not_reanalyzed_after_a_poll_or_a_restart() {
     let mut editor = clone.start_editor(&[""], &variables);
     editor.open(MODULE);
     keep_current(&mut editor);
-    let first = count_plans_after_poll(&clone, &mut editor);
+    let initial = count_plans_after_poll(&clone, &mut editor);
+    // Only the stack whose state really changed is planned again.
     bucket.lock().serials.insert("b".into(), 2);
     editor.advance(POLL_INTERVAL);
     assert!(clone.has_serial("b", 2));
-    assert_eq!(count_plans_after_poll(&clone, &mut editor), first + 1);
+    assert_eq!(count_plans_after_poll(&clone, &mut editor), initial + 1);
 
+    // Polls don't plan anything again while the module has an unsaved edit either.
     editor.edit(MODULE, &[([0, 0, 0, 0], "locals { a = 1 }\n")]);
     let edited = count_plans_after_poll(&clone, &mut editor);
     assert_eq!(count_plans_after_poll(&clone, &mut editor), edited);
     drop(editor);
 
+    // A restarted server has nothing to plan.
     let mut editor = clone.start_editor(&[""], &variables);
     editor.open(MODULE);
     assert_eq!(count_plans_after_poll(&clone, &mut editor), 0);

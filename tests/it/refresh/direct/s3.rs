@@ -1,10 +1,15 @@
-//! Tests how `refresh` reads an `s3` backend itself, using a mock: unchanged state, workspaces,
-//! errors and Terragrunt units. The bucket stores workspace `NAME` at `env:/NAME/KEY`. In HCL
-//! strings, `;` stands for a newline.
+//! Tests how `refresh` reads an `s3` backend itself: unchanged state, Terraform workspaces, errors
+//! and Terragrunt units.
+//!
+//! `aws::start` creates a mock S3 bucket with a state of serial 1 at each key. Workspace `NAME` is
+//! cached at `env:/NAME/KEY`. The bucket's `faults` replace its next responses for objects,
+//! starting from the end. A `FreshClone` is an uninitialized repository on a machine without
+//! `tofu`. `clone.message` runs `refresh --all --force` with the given environment variables, and
+//! returns the only stack's result.
 
 use gantrycd_support::mock::state;
 use gantrycd_support::programs::{self, Tool};
-use indoc::indoc;
+use indoc::{formatdoc, indoc};
 use serde_json::Value;
 
 use super::FreshClone;
@@ -17,6 +22,7 @@ const CACHED_STATE: &str = ".gantrycd/state/a.json";
 
 #[test]
 fn stacks_in_one_bucket_share_one_sts_request_and_workspace_listing() {
+    // `live/0` has the workspace `dev`. The second key only looks like a workspace of `live/1`.
     let (gateway, bucket) = aws::start(&["env:/dev/live/0", "env:/dev/x/live/1"]);
     let clone = FreshClone::new(&gateway);
     let role = r#"assume_role = { role_arn = "arn:aws:iam::111122223333:role/r" }"#;
@@ -24,15 +30,16 @@ fn stacks_in_one_bucket_share_one_sts_request_and_workspace_listing() {
         clone.add_stack(&key, &backend(&key, role));
         bucket.lock().serials.insert(key, 1);
     }
-    // `expected` counts the STS requests, the pages of listings and the object requests.
+    // `expected` counts the STS requests, the pages of listings and the object requests. A page
+    // of the mock's listings holds 20 keys.
     let expect = |arguments, summary: &str, expected: [usize; 3]| {
         let run = clone.refresh(arguments, LOGGED_IN);
         assert_eq!(run.out.trim(), summary, "{run:?}");
         let requests = gateway.take_requests();
-        let count = |place| {
+        let count = |url| {
             requests
                 .iter()
-                .filter(|it| it.host_and_path() == place)
+                .filter(|it| it.host_and_path() == url)
                 .count()
         };
         let [logins, pages] = ["login.cloud.test/", "states.blob.cloud.test/"].map(count);
@@ -45,6 +52,7 @@ fn stacks_in_one_bucket_share_one_sts_request_and_workspace_listing() {
         [1, 1, 26],
     );
     assert!(log.starts_with("listed workspaces for 25 of 25 stacks\n"));
+    // Listing the ETags takes two more pages, but then only the changed state is downloaded.
     bucket.lock().serials.insert("live/7".into(), 2);
     let log = expect(
         "--all",
@@ -52,6 +60,7 @@ fn stacks_in_one_bucket_share_one_sts_request_and_workspace_listing() {
         [1, 3, 1],
     );
     assert!(log.contains("live/7: 1 resource, serial 2"));
+    // If listing is denied, each stack sends a conditional request instead.
     bucket.lock().refuses_lists = true;
     bucket.lock().serials.insert("live/7".into(), 3);
     expect(
@@ -62,7 +71,7 @@ fn stacks_in_one_bucket_share_one_sts_request_and_workspace_listing() {
 }
 
 #[test]
-fn download_is_skipped_only_if_cached_state_is_intact_and_settings_are_unchanged() {
+fn unchanged_state_is_downloaded_again_if_the_cache_is_damaged_or_settings_change() {
     let (gateway, bucket) = aws::start(&["a", "b"]);
     let clone = FreshClone::new(&gateway);
     let files = &clone.files;
@@ -72,23 +81,28 @@ fn download_is_skipped_only_if_cached_state_is_intact_and_settings_are_unchanged
         assert_eq!(run.stack_messages(), [FETCHED]);
         run.out.contains("unchanged")
     };
-    let date = || files.read(CACHED_STATE).parse::<Value>().unwrap()["cached_at"].to_string();
+    let cached_at = || files.read(CACHED_STATE).parse::<Value>().unwrap()["cached_at"].to_string();
     assert!(!is_unchanged());
-    let old = files.read(CACHED_STATE).replace(&date(), "1000000000");
+    // Backdate the cached state. Finding it unchanged updates its timestamp and nothing else.
+    let old = files.read(CACHED_STATE).replace(&cached_at(), "1000000000");
     files.write(CACHED_STATE, &old);
-    assert!(is_unchanged() && date() != "1000000000");
-    assert_eq!(files.read(CACHED_STATE).replace(&date(), "1000000000"), old);
+    assert!(is_unchanged() && cached_at() != "1000000000");
+    assert_eq!(
+        files.read(CACHED_STATE).replace(&cached_at(), "1000000000"),
+        old
+    );
 
-    let comment = indoc! {r#"
+    let ignore_comment = indoc! {r#"
         # gantrycd:resource-identity: ignore=true
         resource "aws_vpc" "v" {}
     "#};
-    // Each change forces one download: a truncated cache file, one that lacks a kind of data, a new
-    // ignore comment, new identity settings and a different key.
+    // Each change forces one download, after which the state is unchanged again.
     for (path, text) in [
+        // The cached file is truncated, or lacks one of the kinds of data that we record.
         (CACHED_STATE, &old[..old.len() - 9]),
         (CACHED_STATE, &old.replace("\"mentions\",", "")),
-        ("a/vpc.tf", comment),
+        // Ignore comments and identity settings affect what is cached.
+        ("a/vpc.tf", ignore_comment),
         (
             "gantrycd.hcl",
             indoc! {r#"
@@ -97,7 +111,7 @@ fn download_is_skipped_only_if_cached_state_is_intact_and_settings_are_unchanged
                 }
             "#},
         ),
-        // Both objects have the same ETag.
+        // The backend points to another key, although that object has the same ETag.
         (
             "a/main.tf",
             &files.read("a/main.tf").replace("\"a\"", "\"b\""),
@@ -111,18 +125,20 @@ fn download_is_skipped_only_if_cached_state_is_intact_and_settings_are_unchanged
 }
 
 #[test]
-fn transient_errors_are_retried_and_lasting_ones_keep_cached_state() {
+fn cached_state_is_kept_if_a_download_still_fails_after_retries() {
     let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
+    // The backend names the wrong region, so the first request is redirected.
     clone.add_stack("a", &backend("a", "").replace("eu-west-1", "us-east-2"));
     let cut_off = respond("200", state("a", 2))[..200].to_vec();
+    // Temporary errors are retried until the download succeeds.
     bucket.lock().faults = vec![
         respond("408", ""),
         cut_off.clone(),
         error("503", "SlowDown"),
     ];
     assert_eq!(clone.message(LOGGED_IN), FETCHED);
-    let stored = clone.files.read(CACHED_STATE);
+    let cached = clone.files.read(CACHED_STATE);
     for (fault, cause) in [
         (error("403", "AccessDenied"), "403 Forbidden (AccessDenied)"),
         (error("404", "NoSuchBucket"), "404 Not Found (NoSuchBucket)"),
@@ -130,12 +146,14 @@ fn transient_errors_are_retried_and_lasting_ones_keep_cached_state() {
             respond("307\nLocation: https://other.cloud.test/", ""),
             "redirects aren't followed",
         ),
-        (respond("200", &stored), "didn't return valid state"),
+        // Our own cache format isn't Terraform state.
+        (respond("200", &cached), "didn't return valid state"),
         (
             cut_off,
             "the state download from states.blob.cloud.test was interrupted",
         ),
     ] {
+        // Enough copies for the retries to fail too.
         bucket.lock().faults = vec![fault; 3];
         let message = clone.message(LOGGED_IN);
         assert!(message.contains(cause), "{message}");
@@ -143,10 +161,11 @@ fn transient_errors_are_retried_and_lasting_ones_keep_cached_state() {
         // state is outdated.
         let is_outdated =
             cause == "didn't return valid state" || cause.ends_with("was interrupted");
+        // `true` is padded to the width of `false`.
         let mark = format!("\"outdated\":{is_outdated:<5}");
         assert_eq!(
             clone.files.read(CACHED_STATE),
-            stored.replace("\"outdated\":false", &mark)
+            cached.replace("\"outdated\":false", &mark)
         );
     }
     // A state padded to 9 MiB doesn't fit in the download buffer, but is still read.
@@ -162,6 +181,8 @@ fn denied_direct_read_falls_back_to_tofu() {
     let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", ""));
+    // The first fetch receives serial 2. The second is denied, so `tofu` reads the bucket's serial
+    // 1.
     bucket.lock().faults = vec![error("403", "AccessDenied"), respond("200", state("a", 2))];
     assert_eq!(clone.message(LOGGED_IN), "a: 1 resource, serial 2");
     let path = Tool::OpenTofu.search_path();
@@ -170,7 +191,7 @@ fn denied_direct_read_falls_back_to_tofu() {
 }
 
 #[test]
-fn a_missing_object_does_not_hide_other_workspaces() {
+fn other_workspaces_are_mentioned_if_the_default_state_is_missing() {
     let (gateway, bucket) = aws::start(&["env:/prod/a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", ""));
@@ -211,6 +232,8 @@ fn declared_workspaces_are_fetched_along_with_default() {
         assert_eq!(clone.require_states().code, Some(2));
         let run = clone.refresh(options, LOGGED_IN);
         assert_eq!(run.code, Some(0), "{run:?}");
+        // No state is missing: `new` is recorded as never applied, and `default` was fetched for
+        // `b` although it isn't declared.
         assert_ne!(clone.require_states().code, Some(2), "{options}");
         assert!(
             clone
@@ -240,6 +263,7 @@ const MOCKS: &str = indoc! {r#"
     inputs = { id = dependency.new.outputs.id }
 "#};
 
+/// Makes Terragrunt skip the unit.
 const EXCLUDE: &str = indoc! {r#"
     exclude {
       if = true
@@ -248,6 +272,7 @@ const EXCLUDE: &str = indoc! {r#"
     }
 "#};
 
+/// Makes Terragrunt run `tofu` with a different access key.
 const OWN_KEY: &str = indoc! {r#"
     terraform {
       extra_arguments "login" {
@@ -259,11 +284,18 @@ const OWN_KEY: &str = indoc! {r#"
 
 /// Writes a Terragrunt unit with an `s3` backend, and appends `more` to its `terragrunt.hcl`.
 fn add_unit(clone: &FreshClone, name: &str, more: &str) {
-    let config = aws::arguments(name) + ";skip_bucket_versioning = true";
-    let unit = format!(r#"remote_state {{;backend = "s3";config = {{;{config};}};}};{more};"#);
-    clone
-        .files
-        .write(&format!("{name}/terragrunt.hcl"), unit.replace(';', "\n"));
+    let location = aws::arguments(name);
+    let unit = formatdoc! {r#"
+        remote_state {{
+          backend = "s3"
+          config = {{
+            {location}
+            skip_bucket_versioning = true
+          }}
+        }}
+        {more}
+    "#};
+    clone.files.write(&format!("{name}/terragrunt.hcl"), unit);
     clone.add_stack(name, r#"backend "s3" {}"#);
 }
 
@@ -274,9 +306,11 @@ fn terragrunt_is_only_needed_for_a_unit_that_sets_its_own_credentials() {
     let (gateway, _) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     let refresh = |more: &[(&str, &str)]| clone.refresh("a --force", &[LOGGED_IN, more].concat());
+    // A direct read is unaffected by what would stop Terragrunt.
     add_unit(&clone, "new", "");
-    add_unit(&clone, "a", &format!("{MOCKS};{EXCLUDE}"));
+    add_unit(&clone, "a", &format!("{MOCKS}{EXCLUDE}"));
     assert_eq!(refresh(&[]).stack_messages(), [FETCHED]);
+    // This variable rules out a direct read, but `tofu` alone is enough.
     let tofu = Tool::OpenTofu.search_path();
     let run = refresh(&[
         ("PATH", tofu.to_str().unwrap()),
@@ -287,6 +321,7 @@ fn terragrunt_is_only_needed_for_a_unit_that_sets_its_own_credentials() {
         "{run:?}"
     );
 
+    // If Terragrunt would change the credentials, nothing is sent without it.
     gateway.take_requests();
     clone
         .files
@@ -297,19 +332,21 @@ fn terragrunt_is_only_needed_for_a_unit_that_sets_its_own_credentials() {
     assert!(refresh(&[]).err.contains("Terragrunt sets `iam_role`"));
     assert!(gateway.take_requests().is_empty());
 
+    // With Terragrunt installed, the unit's own key is used. If Terragrunt skips the unit or fails,
+    // the cached state is kept.
     let path = gantrycd_support::terragrunt::search_path();
     let with_terragrunt = |more: &str| {
-        add_unit(&clone, "a", &format!("{OWN_KEY};{more}"));
+        add_unit(&clone, "a", &format!("{OWN_KEY}{more}"));
         refresh(&[("PATH", path.to_str().unwrap())]).stack_messages()
     };
     assert_eq!(with_terragrunt(""), [FETCHED]);
     assert_eq!(identity(gateway.take_requests().last().unwrap()), "unit");
-    let stored = clone.files.read(CACHED_STATE);
+    let cached = clone.files.read(CACHED_STATE);
     assert_eq!(with_terragrunt(EXCLUDE), ["a: skipped"]);
     let failure = with_terragrunt(MOCKS);
     assert!(
         failure[0].contains("allow its `mock_outputs`"),
         "{failure:?}"
     );
-    assert_eq!(clone.files.read(CACHED_STATE), stored);
+    assert_eq!(clone.files.read(CACHED_STATE), cached);
 }
