@@ -1,10 +1,16 @@
 //! Tests which findings a `gantrycd-ls: allow` comment suppresses.
+//!
+//! In a fixture, `#- path` starts a file, `^^^ CODE` marks an expected finding, and any other
+//! finding fails the test. Most tests use `bare-null`, which reports one of our tags that is set to
+//! `null` instead of the string `"null"`.
 
 use gantrycd_support::fixture::check;
 use indoc::indoc;
 
 #[test]
 fn allow_comment_suppresses_findings_on_its_line_or_in_the_item_below() {
+    // The comments cover a whole resource (`a`), their own line (`b`), the next argument (`c`), the
+    // next map entry (`d`) and a nested block (the provider).
     check(indoc! {r#"
         #- main.tf
         # gantrycd-ls: allow syntax, bare-null -- a block
@@ -44,6 +50,8 @@ fn allow_comment_suppresses_findings_on_its_line_or_in_the_item_below() {
 
 #[test]
 fn allow_comment_has_no_effect_on_other_codes_or_across_a_blank_line() {
+    // The first comment is followed by a blank line. The second only mentions `bare-null` in its
+    // reason, after `--`. The last has nothing below it.
     check(indoc! {r#"
         #- main.tf
         # gantrycd-ls: allow bare-null
@@ -58,6 +66,7 @@ fn allow_comment_has_no_effect_on_other_codes_or_across_a_blank_line() {
 
 #[test]
 fn duplicate_allowed_in_one_stack_is_still_reported_in_the_other() {
+    // Both states contain a bucket with the same ARN.
     check(indoc! {r#"
         #- a/main.tf
         # gantrycd-ls: allow duplicate-identity

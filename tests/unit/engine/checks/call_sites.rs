@@ -1,5 +1,8 @@
-//! Tests that an already applied duplicate inside a module is reported as an error at each module
-//! call.
+//! Tests how a duplicate is reported when two stacks have both created the same SNS topic through a
+//! module: each module call shows an error and offers fixes.
+//!
+//! In a fixture, `#- path` starts a file. Each line of a state is a resource address followed by
+//! its attributes, as in `arn=…` or `.name=…`.
 
 use gantrycd_checks::{CheckRunner, Severity};
 use gantrycd_inputs::settings::Settings;
@@ -7,7 +10,8 @@ use gantrycd_support::fixture::{Fixture, show_file};
 use gantrycd_views::ide;
 use indoc::{formatdoc, indoc};
 
-/// The module `m` declares a topic, and `outer` wraps `m`.
+/// The module `m` declares a topic, and `outer` wraps `m`. Unless a test calls `outer`, that
+/// directory is treated as one more stack that uses `m`.
 const MODULES: &str = indoc! {r#"
     #- m/main.tf
     variable "name" {}
@@ -23,7 +27,9 @@ const MODULES: &str = indoc! {r#"
 "#};
 
 const LOCAL_SOURCE: &str = "../m";
+/// A registry module that isn't installed, so its topic is known only from the state.
 const REMOTE_SOURCE: &str = "acme/topic/aws";
+/// The errors expected at the calls in [`two_callers`].
 const BOTH_ERRORS: [&str; 2] = [
     "a/main.tf: This topic is also managed by stack `b`",
     "b/main.tf: This topic is also managed by stack `a`",
@@ -77,18 +83,19 @@ fn error_at_each_module_call_names_the_other_stack() {
     for stacks in [
         two_callers(LOCAL_SOURCE),
         two_callers(REMOTE_SOURCE),
+        // The topic is two modules deep.
         two_callers("../outer").replace("module.m.", "module.m.module.inner."),
         caller("a", REMOTE_SOURCE, "news") + &caller("b", LOCAL_SOURCE, "news"),
     ] {
-        assert_eq!(
-            errors_and_actions(&(stacks + &caller("c", LOCAL_SOURCE, "sport"))).0,
-            BOTH_ERRORS
-        );
+        // `c` uses the module for a different topic, so it must not have an error.
+        let (errors, _) = errors_and_actions(&(stacks + &caller("c", LOCAL_SOURCE, "sport")));
+        assert_eq!(errors, BOTH_ERRORS);
     }
 }
 
 #[test]
-fn only_the_ignore_comment_is_offered_if_the_module_also_has_an_unaffected_caller() {
+fn module_with_an_unaffected_caller_is_offered_only_the_ignore_comment() {
+    // The fix that adds an ignore comment to the module is offered at the call too.
     let (_, actions) = errors_and_actions(&two_callers(LOCAL_SOURCE));
     let ignore = "b/main.tf: Ignore aws_sns_topic.t with a comment in all";
     assert!(
@@ -96,6 +103,9 @@ fn only_the_ignore_comment_is_offered_if_the_module_also_has_an_unaffected_calle
         "{actions:#?}"
     );
 
+    // An opt-out tag in the module would also turn off duplicate detection for `c`, so only the
+    // comment is offered: once at each of the two calls, and once in the module. The four stacks
+    // are `a`, `b`, `c` and `outer`.
     let (_, actions) =
         errors_and_actions(&(two_callers(LOCAL_SOURCE) + &caller("c", LOCAL_SOURCE, "sport")));
     assert_eq!(actions.len(), 3, "{actions:#?}");
@@ -107,7 +117,8 @@ fn only_the_ignore_comment_is_offered_if_the_module_also_has_an_unaffected_calle
 fn each_call_of_a_remote_module_has_its_own_fix() {
     let expected = ["a", "b"]
         .map(|stack| format!("{stack}/main.tf: Ignore duplicates for all resources in module.m"));
-    assert_eq!(errors_and_actions(&two_callers(REMOTE_SOURCE)).1, expected);
+    let (_, actions) = errors_and_actions(&two_callers(REMOTE_SOURCE));
+    assert_eq!(actions, expected);
 }
 
 #[test]
@@ -115,9 +126,10 @@ fn allow_comment_suppresses_the_error_only_at_its_own_module_call() {
     let allowed = "# gantrycd-ls: allow duplicate-identity\nmodule ";
     for source in [LOCAL_SOURCE, REMOTE_SOURCE] {
         // Add the comment to the call in `a`, and then to both calls.
-        for count in [1, 2] {
-            let stacks = two_callers(source).replacen("module ", allowed, count);
-            assert_eq!(errors_and_actions(&stacks).0, BOTH_ERRORS[count..]);
+        for allowed_calls in [1, 2] {
+            let stacks = two_callers(source).replacen("module ", allowed, allowed_calls);
+            let (errors, _) = errors_and_actions(&stacks);
+            assert_eq!(errors, BOTH_ERRORS[allowed_calls..]);
         }
     }
 }

@@ -1,8 +1,12 @@
-//! Tests that a breaking change is reported at the module call, variable file or input that causes
-//! it.
+//! Tests that a breaking change is reported at the module call, variable file or module input that
+//! causes it.
 //!
 //! Stack `a` created the bucket `shop-files` by passing the name `shop` to a module, and stack `c`
-//! reads that bucket. Most tests change the name and check where the finding appears.
+//! reads that bucket. Most tests change the name, which destroys the bucket, and check where the
+//! finding appears. Findings are written as `FILE <UNDERLINED TEXT> TITLE`.
+//!
+//! In a fixture, `#- path` starts a file. Each line of a state is a resource address followed by
+//! its attributes, as in `arn=…` or `.name=…`.
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
@@ -36,8 +40,11 @@ const STATE: &str = indoc! {"
     module.m.aws_s3_bucket.logs arn=arn:aws:s3:::shop-logs .bucket=shop-logs
 "};
 
+/// The module argument that `a` was last applied with.
 const SHOP: &str = r#"name = "shop""#;
+/// The edited argument, which renames both buckets.
 const MARKET: &str = r#"name = "market""#;
+/// The title of the finding that most tests expect.
 const DESTROYS: &str = "The next apply destroys a bucket that stack `c` reads";
 
 /// Returns a stack without state that calls the module with `arguments`.
@@ -56,7 +63,7 @@ fn call(stack: &str, arguments: &str) -> String {
 }
 
 /// Returns the whole fixture, in which `a` has its state and now calls the module with `arguments`.
-fn applied(arguments: &str) -> String {
+fn applied_with(arguments: &str) -> String {
     let owner = call("a", arguments).replace(r#""gcs" { bucket = "a" }"#, r#""local" {}"#);
     [MODULE_AND_READER, STATE, &owner].concat()
 }
@@ -98,13 +105,13 @@ fn problems(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn a_copied_call_has_one_finding_that_names_the_other_stack() {
+fn module_call_copied_to_a_new_stack_has_one_finding_that_names_the_original() {
     // The wording depends on the order of the stacks, so try a copy that sorts before `a` and one
     // that sorts after it.
     for copy in ["0", "b"] {
         let title = "The next apply creates 2 buckets that stack `a` already has";
         assert_eq!(
-            problems(&(applied(SHOP) + &call(copy, SHOP))),
+            problems(&(applied_with(SHOP) + &call(copy, SHOP))),
             [format!(r#"{copy}/main.tf <module "m"> {title}"#)]
         );
     }
@@ -112,14 +119,14 @@ fn a_copied_call_has_one_finding_that_names_the_other_stack() {
 
 /// If `var.other` is `shop`, the edit may have been to switch the resource from it to `var.name`.
 #[test]
-fn finding_stays_in_the_module_if_another_variable_holds_the_old_name() {
-    for (other, is_at_block) in [("shop", true), ("web", false)] {
-        let text = applied(&format!("{MARKET}\nother = \"{other}\""))
+fn resource_is_reported_if_another_variable_still_holds_its_old_bucket_name() {
+    for (other, is_reported_in_module) in [("shop", true), ("web", false)] {
+        let text = applied_with(&format!("{MARKET}\nother = \"{other}\""))
             + "#- m/other.tf\nvariable \"other\" {}\n";
         let found = problems(&text);
         assert_eq!(
             found.iter().any(|line| line.starts_with("m/main.tf")),
-            is_at_block,
+            is_reported_in_module,
             "{found:#?}"
         );
     }
@@ -127,34 +134,39 @@ fn finding_stays_in_the_module_if_another_variable_holds_the_old_name() {
 
 #[test]
 fn findings_at_two_conflicting_new_module_calls_name_each_other() {
-    let slot = indoc! {r#"
+    // Two calls of this module conflict because a bucket has only one notification configuration.
+    // Two calls of the usual module conflict over the bucket names.
+    let notification_module = indoc! {r#"
         #- m/main.tf
         resource "aws_s3_bucket_notification" "n" { bucket = "x" }
     "#};
-    let names = |line: &str, stack| {
+    let names_stack = |line: &str, stack| {
         line.contains(&format!("also created by stack `{stack}`"))
             || line.ends_with(&format!("that stack `{stack}` also creates"))
     };
-    for module in [MODULE_AND_READER, slot] {
+    for module in [MODULE_AND_READER, notification_module] {
         let found = problems(&[module, &call("a", MARKET), &call("b", MARKET)].concat());
         assert_eq!(found.len(), 2, "{found:#?}");
         assert!(
-            found[0].starts_with("a/main.tf") && names(&found[0], "b"),
+            found[0].starts_with("a/main.tf") && names_stack(&found[0], "b"),
             "{found:#?}"
         );
         assert!(
-            found[1].starts_with("b/main.tf") && names(&found[1], "a"),
+            found[1].starts_with("b/main.tf") && names_stack(&found[1], "a"),
             "{found:#?}"
         );
     }
 }
 
 #[test]
-fn changed_name_is_reported_in_the_file_that_sets_it() {
+fn changed_bucket_name_is_reported_in_the_file_that_sets_it() {
     let variables = "#- a/terraform.tfvars\nprefix = \"market\"\n";
     for (text, file) in [
-        (applied(MARKET), "main.tf"),
-        (applied("name = var.prefix") + variables, "terraform.tfvars"),
+        (applied_with(MARKET), "main.tf"),
+        (
+            applied_with("name = var.prefix") + variables,
+            "terraform.tfvars",
+        ),
         (
             terragrunt_unit(r#"inputs = { name = "market" }"#),
             "terragrunt.hcl",
@@ -166,7 +178,8 @@ fn changed_name_is_reported_in_the_file_that_sets_it() {
 
 #[test]
 fn edit_of_a_shared_module_is_reported_in_the_module_and_names_the_stack() {
-    let text = applied(SHOP).replace("}-files", "}-data") + &call("b", MARKET);
+    // The module now names the bucket `shop-data`. `b` is a second caller that isn't affected.
+    let text = applied_with(SHOP).replace("}-files", "}-data") + &call("b", MARKET);
     assert_eq!(
         problems(&text),
         [format!(
@@ -176,8 +189,8 @@ fn edit_of_a_shared_module_is_reported_in_the_module_and_names_the_stack() {
 }
 
 #[test]
-fn module_call_with_count_zero_is_reported_as_the_cause() {
-    let text = applied(&format!("{SHOP}\ncount = 0")).replace("module.m.", "module.m[0].");
+fn bucket_destroyed_by_count_zero_is_reported_at_the_module_call() {
+    let text = applied_with(&format!("{SHOP}\ncount = 0")).replace("module.m.", "module.m[0].");
     assert_eq!(
         problems(&text),
         [format!(r#"a/main.tf <module "m"> {DESTROYS}"#)]
@@ -185,17 +198,19 @@ fn module_call_with_count_zero_is_reported_as_the_cause() {
 }
 
 #[test]
-fn input_and_resource_are_both_reported_if_either_could_be_the_cause() {
-    let with_function = applied(MARKET).replace("{var.name}", "{lower(var.name)}");
-    for (text, input) in [
-        (applied(&format!("{SHOP}\nsize = 0")), "0"),
+fn destroyed_bucket_with_an_ambiguous_cause_is_reported_at_module_input_and_resource() {
+    // In both cases, the state doesn't reveal whether the user edited the call's argument or the
+    // resource's expression.
+    let with_function = applied_with(MARKET).replace("{var.name}", "{lower(var.name)}");
+    for (text, underlined) in [
+        (applied_with(&format!("{SHOP}\nsize = 0")), "0"),
         (with_function, "market"),
     ] {
         let block = r#"m/main.tf <resource "aws_s3_bucket" "files">"#;
         assert_eq!(
             problems(&text),
             [
-                format!("a/main.tf <{input}> {DESTROYS}"),
+                format!("a/main.tf <{underlined}> {DESTROYS}"),
                 format!("{block} {DESTROYS}")
             ]
         );
@@ -213,6 +228,7 @@ fn locations_in_a(text: &str) -> Vec<String> {
 
 const AT_MODULE_CALL: &str = r#"main.tf <module "m">"#;
 
+/// The bucket name prefix for each environment.
 const NAMES: &str = r#"locals { names = { live = "shop", test = "trial" } }"#;
 
 /// Expressions that evaluate to `shop` if `ENV` is `"live"`, and to another name otherwise.
@@ -225,11 +241,11 @@ const SELECTIONS: [&str; 6] = [
     r#"contains(["live"], ENV) ? "shop" : "${ENV}-shop""#,
 ];
 
-/// Like [`applied`], but `a` is a Terragrunt unit whose `terragrunt.hcl` ends with `code`.
+/// Like [`applied_with`], but `a` is a Terragrunt unit whose `terragrunt.hcl` ends with `code`.
 fn terragrunt_unit(code: &str) -> String {
-    let rows = STATE.replace("module.m.", "");
+    let state = STATE.replace("module.m.", "");
     formatdoc! {r#"
-        {MODULE_AND_READER}{rows}#- a/terragrunt.hcl
+        {MODULE_AND_READER}{state}#- a/terragrunt.hcl
         terraform {{ source = "../m" }}
         remote_state {{
           backend = "local"
@@ -247,22 +263,27 @@ fn with_name(text: &str, name: &str, blocks: &str) -> String {
 }
 
 #[test]
-fn input_that_selects_a_different_name_is_reported_as_the_cause() {
+fn variable_that_selects_another_bucket_name_is_reported_at_its_value() {
     let variables = "#- a/terraform.tfvars\nprefix = \"test\"\n";
     for selection in SELECTIONS {
         let in_module = |text: &str| with_name(text, &selection.replace("ENV", "var.name"), NAMES);
-        let in_call = applied(&format!(
+        let in_call = applied_with(&format!(
             "name = {}",
             selection.replace("ENV", "var.prefix")
         ));
+        // The environment is now `test`. It selects the name inside the module in the first three
+        // cases, and in the call in the last.
         for (text, expected) in [
-            (in_module(&applied(r#"name = "test""#)), "main.tf <test>"),
+            (
+                in_module(&applied_with(r#"name = "test""#)),
+                "main.tf <test>",
+            ),
             (
                 in_module(&terragrunt_unit(r#"inputs = { name = "test" }"#)),
                 "terragrunt.hcl <test>",
             ),
             (
-                in_module(&(applied("name = var.prefix") + variables)),
+                in_module(&(applied_with("name = var.prefix") + variables)),
                 "terraform.tfvars <test>",
             ),
             (
@@ -276,13 +297,15 @@ fn input_that_selects_a_different_name_is_reported_as_the_cause() {
 }
 
 #[test]
-fn input_is_not_blamed_if_none_of_its_values_would_produce_the_old_name() {
+fn variable_is_not_blamed_if_no_value_would_restore_the_old_bucket_name() {
     for selection in SELECTIONS {
+        // `shop` no longer appears anywhere, so changing the argument `"live"` could not bring it
+        // back.
         let name = selection
             .replace("ENV", "var.name")
             .replace("shop", "market");
         let text = with_name(
-            &applied(r#"name = "live""#),
+            &applied_with(r#"name = "live""#),
             &name,
             &NAMES.replace("shop", "market"),
         );
@@ -295,10 +318,12 @@ fn input_is_not_blamed_if_none_of_its_values_would_produce_the_old_name() {
 }
 
 #[test]
-fn map_entry_is_blamed_only_if_no_other_entry_holds_the_old_name() {
+fn map_entry_is_blamed_for_a_rename_only_if_no_other_entry_holds_the_old_name() {
+    // The `live` entry still holds `shop`, so the user probably switched keys. The finding is at
+    // the call, or at the `source` of a Terragrunt unit.
     let names = format!("#- a/names.tf\n{NAMES}\n");
     assert_eq!(
-        locations_in_a(&(applied(r#"name = local.names["test"]"#) + &names)),
+        locations_in_a(&(applied_with(r#"name = local.names["test"]"#) + &names)),
         [AT_MODULE_CALL]
     );
     let inputs = format!("{NAMES}\ninputs = {{ name = local.names.test }}");
@@ -308,12 +333,15 @@ fn map_entry_is_blamed_only_if_no_other_entry_holds_the_old_name() {
         "{found:?}"
     );
 
-    let edited = applied(r#"name = local.names["live"]"#) + &names.replace("shop", "market");
+    // No entry holds `shop` now, so the entry itself must have been edited.
+    let edited = applied_with(r#"name = local.names["live"]"#) + &names.replace("shop", "market");
     assert_eq!(locations_in_a(&edited), ["names.tf <market>"]);
 }
 
 #[test]
 fn deleted_module_argument_is_reported_at_the_call() {
+    // Each case is a name expression in the module and the default of `var.other`. The expression
+    // would still produce `shop` if the call set `other`.
     for (name, default) in [
         ("var.other", r#""market""#),
         (r#""${var.name}${var.other}""#, r#""""#),
@@ -322,15 +350,16 @@ fn deleted_module_argument_is_reported_at_the_call() {
         (r#"var.other ? "shop" : var.name"#, "false"),
     ] {
         let variable = format!(r#"variable "other" {{ default = {default} }}"#);
-        let text = with_name(&applied(r#"name = "sh""#), name, &variable);
+        let text = with_name(&applied_with(r#"name = "sh""#), name, &variable);
         assert_eq!(locations_in_a(&text), [AT_MODULE_CALL], "{name}");
     }
-    let without_instance = applied(SHOP).replace("default = 1", "default = 0");
+    // The call doesn't set `size`, and its default now removes the bucket.
+    let without_instance = applied_with(SHOP).replace("default = 1", "default = 0");
     assert_eq!(locations_in_a(&without_instance), [AT_MODULE_CALL]);
 }
 
 #[test]
-fn tfvars_value_that_removes_an_instance_is_reported_as_the_cause() {
+fn removed_instance_is_reported_at_the_tfvars_value_that_removes_it() {
     let declarations = indoc! {r#"
         #- a/more.tf
         variable "on" {}
@@ -371,33 +400,27 @@ fn tfvars_value_that_removes_an_instance_is_reported_as_the_cause() {
         ),
         ("count = length(var.keys)", "on = true\nkeys = []", "keys"),
     ] {
-        let key = if repetition.starts_with("count") {
-            "[0]"
-        } else {
-            r#"["x"]"#
-        };
         let files = format!("{declarations}#- a/terraform.tfvars\n{values}\n");
-        // Another instance must not take over the name.
-        let name = if key == "[0]" {
-            SHOP
+        // `key` is the instance in the state. With `for_each`, the name depends on the key, so that
+        // another instance doesn't take over the bucket.
+        let (key, name, bucket) = if repetition.starts_with("count") {
+            ("[0]", SHOP, "shop-files")
         } else {
-            r#"name = each.key == "x" ? "shop" : "y""#
-        };
-        let of_call = applied(&format!("{name}\n{repetition}"))
-            .replace("module.m.", &format!("module.m{key}."));
-        let of_resource = applied(&format!("{SHOP}\non = var.on\nkeys = var.keys"))
-            .replace("count  = var.size", repetition)
-            .replace(
-                "${var.name}-files",
-                if key == "[0]" {
-                    "shop-files"
-                } else {
-                    "${each.key}-files"
-                },
+            (
+                r#"["x"]"#,
+                r#"name = each.key == "x" ? "shop" : "y""#,
+                "${each.key}-files",
             )
+        };
+        // Put the `count` or `for_each` on the module call, and then on the resource inside it.
+        let repeated_call = applied_with(&format!("{name}\n{repetition}"))
+            .replace("module.m.", &format!("module.m{key}."));
+        let repeated_resource = applied_with(&format!("{SHOP}\non = var.on\nkeys = var.keys"))
+            .replace("count  = var.size", repetition)
+            .replace("${var.name}-files", bucket)
             .replace("files[0]", &format!("files{key}"))
             + &declarations.replace("a/more", "m/more");
-        for text in [of_call, of_resource] {
+        for text in [repeated_call, repeated_resource] {
             let text = text + &files;
             assert_eq!(
                 locations_in_a(&text),
@@ -410,6 +433,7 @@ fn tfvars_value_that_removes_an_instance_is_reported_as_the_cause() {
 
 #[test]
 fn new_for_each_key_in_tfvars_is_reported_as_the_cause_of_a_duplicate() {
+    // `b` was applied with the key `web`. Its new key `shop` produces the bucket names of `a`.
     let copy = call("b", "name = each.key\nfor_each = toset(var.keys)")
         .replace(r#""gcs" { bucket = "b" }"#, r#""local" {}"#);
     let files = indoc! {r#"
@@ -421,7 +445,7 @@ fn new_for_each_key_in_tfvars_is_reported_as_the_cause_of_a_duplicate() {
     "#};
     let title = "The next apply creates 2 buckets that stack `a` already has";
     assert_eq!(
-        problems(&[&applied(SHOP), &copy, files].concat()),
+        problems(&[&applied_with(SHOP), &copy, files].concat()),
         [format!("b/terraform.tfvars <shop> {title}")]
     );
 }
@@ -454,8 +478,8 @@ fn switching_to_a_module_without_the_resource_is_reported_at_the_call_with_a_fix
 }
 
 #[test]
-fn name_changed_inside_the_module_is_not_reported_at_the_call() {
-    let snapshot = Fixture::new(&applied(SHOP).replace("}-files", "}-data")).snapshot();
+fn bucket_renamed_inside_the_module_is_not_reported_at_the_call() {
+    let snapshot = Fixture::new(&applied_with(SHOP).replace("}-files", "}-data")).snapshot();
     let findings = CheckRunner::new(&snapshot, &Settings::default());
     let shown = describe_if(&snapshot, &findings, |_| true);
     assert!(
@@ -463,6 +487,7 @@ fn name_changed_inside_the_module_is_not_reported_at_the_call() {
         "{shown:?}"
     );
     let files = findings.by_file().files();
+    // The editor includes the destroyed bucket in its totals exactly once, as an error.
     let counted = files
         .flat_map(|(path, _)| show_file(&findings, path).problems)
         .filter(|it| it.counted_harm.is_some());
@@ -473,8 +498,8 @@ fn name_changed_inside_the_module_is_not_reported_at_the_call() {
 }
 
 #[test]
-fn finding_at_the_cause_offers_no_revert_and_updates_after_edits() {
-    let fixture = Fixture::new(&applied(MARKET));
+fn finding_at_a_changed_module_argument_has_no_fix_and_updates_after_edits() {
+    let fixture = Fixture::new(&applied_with(MARKET));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let (snapshot, settings) = (analyzer.update(&mut workspace).0, Settings::default());
     let mut findings = CheckRunner::new(&snapshot, &settings);
@@ -483,8 +508,9 @@ fn finding_at_the_cause_offers_no_revert_and_updates_after_edits() {
     let actions = ide::actions(&snapshot, &file, file.problems[0].location.span, &[]);
     assert!(actions.is_empty());
 
-    // A comment above the unrelated variable only moves the finding. One above the resource
-    // suppresses it.
+    // Each step adds an `allow` comment above the first block of the given kind. Above the
+    // unrelated variable, it only moves the finding down a line. Above the resource, it suppresses
+    // the finding.
     for (file, keyword, expected) in [
         (
             "a/main.tf",

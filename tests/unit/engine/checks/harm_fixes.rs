@@ -1,5 +1,9 @@
-//! Tests that neither a quick fix nor opting out of identity makes `check` pass while the apply
-//! would still break another stack. Such a breaking change is called *harm*.
+//! Tests that neither a quick fix nor opting out of duplicate detection makes `gantrycd-ls check`
+//! pass while the apply would still break another stack. Such a breaking change is called *harm*.
+//! Most tests are in the submodules, which share the helpers in this file.
+//!
+//! In a fixture, `#- path` starts a file. Each line of a state is either a resource address and its
+//! ARN, or `output.NAME=VALUE`.
 
 mod keep;
 mod opt_outs;
@@ -26,10 +30,10 @@ const SHARES_BUCKET: &str = indoc! {"
 
 /// Builds a fixture from the configuration and state of stack `a`, followed by the files in
 /// `others`. In all three, `'` stands for `"`.
-fn workspace(main: &str, rows: &str, others: &str) -> String {
+fn workspace(main: &str, state: &str, others: &str) -> String {
     let text = formatdoc! {"
         #- a/terraform.tfstate
-        {rows}
+        {state}
         #- a/main.tf
         {main}
         {others}
@@ -37,7 +41,8 @@ fn workspace(main: &str, rows: &str, others: &str) -> String {
     text.replace('\'', "\"").replace("ACCOUNT", ACCOUNT)
 }
 
-/// Returns the findings whose effect is worse than overwritten settings, each with its fixes.
+/// Returns the breaking changes, each with its fixes. Stacks that merely overwrite each other's
+/// settings are left out.
 fn find_harm(fixture: &Fixture) -> Vec<(Finding, Vec<Fix>)> {
     let snapshot = fixture.snapshot();
     let findings = checks::run(&snapshot, &Default::default()).into_iter();
@@ -51,7 +56,7 @@ fn find_harm(fixture: &Fixture) -> Vec<(Finding, Vec<Fix>)> {
 }
 
 /// Applies the only fix for the first breaking change, and asserts that none remain. Returns the
-/// edited file on one line, or `None` if no fix is offered.
+/// edited file on one line and with `'` for `"`, or `None` if no fix is offered.
 #[track_caller]
 fn fix_harm(text: &str) -> Option<String> {
     let fixture = Fixture::new(text);
@@ -59,6 +64,7 @@ fn fix_harm(text: &str) -> Option<String> {
     let (_, fixes) = harm.first().unwrap_or_else(|| panic!("no harm in {text}"));
     assert!(fixes.len() <= 1, "{fixes:#?}");
     let fix = fixes.first()?;
+    // These fixes need the user's judgment, so `check --fix` must not apply them.
     assert!(!fix.is_safe);
     let path = &fix.edits[0].location.path;
     let edited = apply_edits(path, &fix.edits);
@@ -84,18 +90,23 @@ fn fix_for_a_deleted_output_never_switches_consumers_to_an_unrelated_output() {
     "};
     // The output `files_id` was deleted. Each case is its value in the state, the name and value of
     // a new output, and whether the fix accepts that as its replacement.
-    let (bucket, text) = ("arn:aws:s3:::shop-files", "text");
+    let (arn, string) = ("arn:aws:s3:::shop-files", "text");
     for (recorded, name, value, has_fix) in [
-        (bucket, "shop", "aws_s3_bucket.b.arn", true),
-        (bucket, "shared_files_id", "'other'", false),
-        (text, "shared_files_id", "'other'", true),
-        (text, "shared_files_id", "null", false),
-        (text, "shared_files_id", "['a']", false),
-        (text, "FileId", "'other'", true),
-        (text, "files_ip", "'other'", false),
-        (text, "files_id_prefix", "'other'", false),
-        (text, "shop_id", "'other'", false),
-        (text, "files_region", "'other'", false),
+        // The value is unchanged, so the name is irrelevant.
+        (arn, "shop", "aws_s3_bucket.b.arn", true),
+        // The name is related, but the output no longer holds the bucket's ARN.
+        (arn, "shared_files_id", "'other'", false),
+        // For an ordinary string, a more specific name is enough, unless the type differs.
+        (string, "shared_files_id", "'other'", true),
+        (string, "shared_files_id", "null", false),
+        (string, "shared_files_id", "['a']", false),
+        // Case, separators and one missing letter are only a difference in spelling.
+        (string, "FileId", "'other'", true),
+        // These names are similar, but suggest a different output.
+        (string, "files_ip", "'other'", false),
+        (string, "files_id_prefix", "'other'", false),
+        (string, "shop_id", "'other'", false),
+        (string, "files_region", "'other'", false),
     ] {
         let main = formatdoc! {"
             resource 'aws_s3_bucket' 'b' {{ bucket = 'shop-files' }}

@@ -9,6 +9,8 @@
 //! Run `GANTRYCD_REGENERATE=1 cargo test --test unit help_pages` to write the pages and the tables
 //! of finding codes. A new check won't compile until its page exists, so create it first with
 //! `touch docs/checks/CODE.md`.
+//!
+//! In a fixture, `#- path` starts a file and a line of `^^^` marks an expected finding.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -34,8 +36,10 @@ fn repository_path(path: &str) -> PathBuf {
 
 /// A check's module header, split into its sections.
 struct CheckDoc {
+    /// The check's folder in [`GROUPS`].
     folder: &'static str,
-    meaning: Vec<String>,
+    /// The paragraphs before `# Example`: the summary, and then why it matters.
+    intro: Vec<String>,
     example: DocSection,
     fixed: DocSection,
 }
@@ -48,6 +52,7 @@ struct DocSection {
 }
 
 impl CheckDoc {
+    /// Reads and parses the module header of the check's source file.
     fn from_check(check: &Check) -> Self {
         let file = format!("{}.rs", check.code.replace('-', "_"));
         let found = GROUPS.into_iter().find_map(|(folder, _)| {
@@ -58,22 +63,20 @@ impl CheckDoc {
         let lines = source.lines().map_while(|it| it.strip_prefix("//!"));
         let lines = lines.map(|line| line.strip_prefix(' ').unwrap_or(line));
         let text: String = lines.map(|it| format!("{it}\n")).collect();
-        let parts = text
-            .split_once("\n# Example\n")
-            .and_then(|(meaning, rest)| {
-                let (example, fixed) = rest.split_once("\n# Fixed\n")?;
-                Some((
-                    meaning,
-                    DocSection::parse(example)?,
-                    DocSection::parse(fixed)?,
-                ))
-            });
-        let Some((meaning, example, fixed)) = parts else {
-            panic!("{file}: `# Example` and `# Fixed`, each with a block of hcl");
+        let parts = text.split_once("\n# Example\n").and_then(|(intro, rest)| {
+            let (example, fixed) = rest.split_once("\n# Fixed\n")?;
+            Some((
+                intro,
+                DocSection::parse(example)?,
+                DocSection::parse(fixed)?,
+            ))
+        });
+        let Some((intro, example, fixed)) = parts else {
+            panic!("{file}: expected `# Example` and `# Fixed`, each with an `hcl` code block");
         };
         Self {
             folder,
-            meaning: paragraphs(meaning),
+            intro: paragraphs(intro),
             example,
             fixed,
         }
@@ -81,18 +84,25 @@ impl CheckDoc {
 
     /// Runs all checks on the example. Three checks only report anything when comparing two
     /// revisions, so they are given a second one.
-    fn find_all(&self, check: &Check, example: &Fixture) -> Vec<Finding> {
+    fn run_checks(&self, check: &Check, example: &Fixture) -> Vec<Finding> {
         // The files under `# Fixed` serve as the other revision.
         let files = self.fixed.files.iter();
-        let other = files.map(|(path, text)| {
+        let other_revision = files.map(|(path, text)| {
             (
                 example.path(path),
                 FileVersion::Content(text.as_bytes().into()),
             )
         });
         match check.code {
-            "branch-behind" => review_branch(example, &Default::default(), &other.collect()),
-            "unchecked-module" => review_branch(example, &other.collect(), &Default::default()),
+            // Here they are newer files on the base branch.
+            "branch-behind" => {
+                review_branch(example, &Default::default(), &other_revision.collect())
+            }
+            // Here they are the files before the edit.
+            "unchecked-module" => {
+                review_branch(example, &other_revision.collect(), &Default::default())
+            }
+            // This check runs in the editor, on a variable file that didn't exist before.
             "unused-var-file" => {
                 let older = [(example.path("store/prod.tfvars"), FileVersion::Missing)].into();
                 let editor = review_for_editor(example.workspace(), &older, &Default::default());
@@ -167,14 +177,15 @@ fn replace_marks(text: &str, mark: impl Fn(&str) -> Option<String>) -> String {
     lines.map(|line| line + "\n").collect()
 }
 
+/// Renders a check's help page, including the first finding that its example produces.
 fn render_page(check: &Check, doc: &CheckDoc) -> String {
     let fixture = Fixture::new(&doc.example_fixture());
     let snapshot = fixture.snapshot();
-    let mut findings = doc.find_all(check, &fixture);
+    let mut findings = doc.run_checks(check, &fixture);
     findings.retain(|finding| finding.code == check.code);
     let finding = findings.iter().min_by_key(|finding| &finding.location.path);
     let finding = finding.expect(check.code);
-    let (summary, reasons) = doc.meaning.split_first().unwrap();
+    let (summary, reasons) = doc.intro.split_first().unwrap();
     let mut parts = vec![format!("# {}", check.code), summary.clone()];
     parts.push("## Why it matters".into());
     parts.extend_from_slice(reasons);
@@ -239,8 +250,8 @@ fn render_tables(docs: &[CheckDoc]) -> String {
     let tables = GROUPS.map(|(folder, title)| {
         let checks = ALL.iter().zip(docs).filter(|(_, doc)| doc.folder == folder);
         let rows = checks.map(|(check, doc)| {
-            let (code, severity, what) = (check.code, describe_severity(check), &doc.meaning[0]);
-            format!("| [`{code}`](checks/{code}.md) | {severity} | {what} |\n")
+            let (code, severity, summary) = (check.code, describe_severity(check), &doc.intro[0]);
+            format!("| [`{code}`](checks/{code}.md) | {severity} | {summary} |\n")
         });
         let rows = String::from_iter(rows);
         format!("## {title}\n\n| code | severity | what it finds |\n|---|---|---|\n{rows}")
@@ -250,8 +261,9 @@ fn render_tables(docs: &[CheckDoc]) -> String {
 
 #[test]
 fn generated_pages_are_up_to_date() {
-    const MARKS: [&str; 2] = ["<!-- table of codes -->\n", "<!-- end -->\n"];
+    const TABLE_DELIMITERS: [&str; 2] = ["<!-- table of codes -->\n", "<!-- end -->\n"];
     let docs: Vec<_> = ALL.iter().map(CheckDoc::from_check).collect();
+    // The expected contents of each check's page, and of the index with its tables.
     let mut files: Vec<(PathBuf, String)> = Vec::new();
     for (check, doc) in ALL.iter().zip(&docs) {
         let path = repository_path(&format!("docs/checks/{}.md", check.code));
@@ -259,13 +271,25 @@ fn generated_pages_are_up_to_date() {
     }
     let index = repository_path("docs/checks.md");
     let text = fs::read_to_string(&index).unwrap();
-    let cut = text.split_once(MARKS[0]).and_then(|(before, rest)| {
-        let (_, after) = rest.split_once(MARKS[1])?;
-        Some((before, after))
-    });
-    let (before, after) = cut.unwrap_or_else(|| panic!("{}: {MARKS:?}", index.display()));
+    let around_tables = text
+        .split_once(TABLE_DELIMITERS[0])
+        .and_then(|(before, rest)| {
+            let (_, after) = rest.split_once(TABLE_DELIMITERS[1])?;
+            Some((before, after))
+        });
+    let (before, after) =
+        around_tables.unwrap_or_else(|| panic!("{}: {TABLE_DELIMITERS:?}", index.display()));
     let table = render_tables(&docs);
-    let text = [before, MARKS[0], "\n", &table, "\n", MARKS[1], after].concat();
+    let text = [
+        before,
+        TABLE_DELIMITERS[0],
+        "\n",
+        &table,
+        "\n",
+        TABLE_DELIMITERS[1],
+        after,
+    ]
+    .concat();
     files.push((index, text));
     let is_stale =
         |(path, text): &&(PathBuf, String)| fs::read_to_string(path).ok().as_ref() != Some(text);
@@ -293,9 +317,13 @@ fn generated_pages_are_up_to_date() {
     );
     assert!(orphans.is_empty(), "pages without a check: {orphans:#?}");
     for (check, doc) in ALL.iter().zip(&docs) {
-        let what = check.summary();
-        assert_eq!(what, doc.meaning[0]);
-        assert!(what.ends_with('.') && !what.contains('|'), "{what}");
+        // The summary also goes into a table cell, so it must be a sentence without `|`.
+        let summary = check.summary();
+        assert_eq!(summary, doc.intro[0]);
+        assert!(
+            summary.ends_with('.') && !summary.contains('|'),
+            "{summary}"
+        );
     }
 }
 
@@ -305,7 +333,7 @@ fn examples_produce_exactly_their_marked_findings_before_and_after_the_fix() {
         let doc = CheckDoc::from_check(check);
         let (before, after) = (doc.example_fixture(), doc.fixed_fixture());
         println!("{}", check.code); // printed only if the test fails
-        let findings = doc.find_all(check, &Fixture::new(&before));
+        let findings = doc.run_checks(check, &Fixture::new(&before));
         let codes: BTreeSet<_> = findings.iter().map(|it| it.code).collect();
         assert!(codes.contains(check.code), "{codes:?}");
         // Some examples destroy a bucket, but a page shows only the findings of its own check.

@@ -1,11 +1,15 @@
 //! Tests for an ignore comment placed on the call to a downloaded module, whose own files can't be
 //! edited. In most tests, two stacks manage the same KMS alias through that module.
+//!
+//! In a fixture, `#- path` starts a file and `$0` is the cursor. Each line of a state is a resource
+//! address followed by its attributes, as in `arn=…` or `.name=…`. `untaggable` means that the
+//! resource has no tags.
 
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::{Fixture, actions, check_action, hover};
 use indoc::formatdoc;
 
-const COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
+const IGNORE: &str = "# gantrycd:resource-identity: ignore=true\n";
 const SOURCE: &str = "git::https://example.com/m.git?ref=v1";
 const ALIAS_STATE: &str =
     "aws_kms_alias.app arn=arn:aws:kms:eu-west-1:111122223333:alias/app .name=alias/app untaggable";
@@ -19,9 +23,9 @@ fn call(comment: &str, arguments: &str) -> String {
     "#}
 }
 
-/// Returns a stack with the configuration `main` and the state `rows`. `key` is the path of the
-/// module call in `modules.json`.
-fn stack(name: &str, main: &str, key: &str, rows: &str) -> String {
+/// Returns a stack with the configuration `main`, the given state, and a downloaded copy of the
+/// module. `key` is the path of the module call in `modules.json`.
+fn stack(name: &str, main: &str, key: &str, state: &str) -> String {
     formatdoc! {r#"
         #- {name}/main.tf
         {main}#- {name}/.terraform/modules/modules.json
@@ -34,12 +38,12 @@ fn stack(name: &str, main: &str, key: &str, rows: &str) -> String {
           name = var.name
         }}
         #- {name}/terraform.tfstate
-        {rows}
+        {state}
     "#}
 }
 
 /// Returns a stack that calls the module directly. The next four functions are variations on it.
-fn plain(name: &str, comment: &str) -> String {
+fn direct_call(name: &str, comment: &str) -> String {
     stack(
         name,
         &call(comment, ""),
@@ -49,25 +53,25 @@ fn plain(name: &str, comment: &str) -> String {
 }
 
 /// Calls the module with `count`.
-fn repeated(name: &str, comment: &str) -> String {
+fn counted_call(name: &str, comment: &str) -> String {
     let main = call(comment, "  count = 1\n");
     stack(name, &main, "m", &format!("module.m[0].{ALIAS_STATE}"))
 }
 
 /// Calls the module from inside a local module.
-fn nested(name: &str, comment: &str) -> String {
+fn nested_call(name: &str, comment: &str) -> String {
     let main = formatdoc! {r#"
         module "w" {{
           source = "./w"
         }}
         #- {name}/w/main.tf
     "#};
-    let rows = format!("module.w.module.m.{ALIAS_STATE}");
-    stack(name, &(main + &call(comment, "")), "w.m", &rows)
+    let state = format!("module.w.module.m.{ALIAS_STATE}");
+    stack(name, &(main + &call(comment, "")), "w.m", &state)
 }
 
 /// Calls the module without having downloaded it.
-fn not_installed(name: &str, comment: &str) -> String {
+fn uninstalled_call(name: &str, comment: &str) -> String {
     let main = call(comment, "");
     formatdoc! {"
         #- {name}/main.tf
@@ -77,7 +81,7 @@ fn not_installed(name: &str, comment: &str) -> String {
 }
 
 /// Uses the module as the `source` of a Terragrunt unit.
-fn unit(name: &str, comment: &str) -> String {
+fn terragrunt_unit(name: &str, comment: &str) -> String {
     formatdoc! {r#"
         #- {name}/terragrunt.hcl
         {comment}terraform {{
@@ -104,26 +108,35 @@ fn codes(text: &str) -> Vec<&'static str> {
 
 #[test]
 fn one_comment_hides_the_duplicate_of_two_stacks_but_not_of_three() {
-    for form in [plain, repeated, nested, not_installed, unit] {
-        let without = form("a", "") + &form("b", "");
+    for build_stack in [
+        direct_call,
+        counted_call,
+        nested_call,
+        uninstalled_call,
+        terragrunt_unit,
+    ] {
+        let without = build_stack("a", "") + &build_stack("b", "");
         assert_eq!(codes(&without), ["duplicate-identity"], "{without}");
-        let with = form("a", COMMENT) + &form("b", "");
+        let with = build_stack("a", IGNORE) + &build_stack("b", "");
         assert_eq!(codes(&with), [""; 0], "{with}");
         // The comment only hides the finding. The analysis still sees the duplicate.
         assert_eq!(Fixture::new(&with).snapshot().duplicates().count(), 1);
-        let three = with + &form("c", "");
+        // `b` and `c` have no comment, so they still conflict with each other.
+        let three = with + &build_stack("c", "");
         assert_eq!(codes(&three), ["duplicate-identity"], "{three}");
     }
 }
 
 #[test]
-fn comment_neither_hides_nor_is_offered_for_a_destroyed_object() {
+fn ignore_comment_cannot_be_used_to_hide_a_destroyed_object() {
+    // Both edits make `a` destroy the alias that `b` also manages.
     for arguments in ["  name = \"alias/new\"\n", "  count = 0\n"] {
         let workspace = |comment| {
-            let (main, rows) = (call(comment, arguments), format!("module.m.{ALIAS_STATE}"));
-            stack("a", &main, "m", &rows) + &plain("b", COMMENT)
+            let (main, state) = (call(comment, arguments), format!("module.m.{ALIAS_STATE}"));
+            stack("a", &main, "m", &state) + &direct_call("b", IGNORE)
         };
-        assert_eq!(codes(&workspace(COMMENT)), ["duplicate-identity"]);
+        assert_eq!(codes(&workspace(IGNORE)), ["duplicate-identity"]);
+        // Put the cursor at the call instead of a comment.
         let offered = actions(&workspace("$0"));
         assert!(
             !offered.iter().any(|it| it.contains("Ignore")),
@@ -133,39 +146,46 @@ fn comment_neither_hides_nor_is_offered_for_a_destroyed_object() {
 }
 
 #[test]
-fn the_fix_writes_the_comment_above_the_call() {
+fn fix_adds_the_ignore_comment_above_the_module_call() {
     check_action(
-        &(plain("a", "$0") + &plain("b", "")),
+        &(direct_call("a", "$0") + &direct_call("b", "")),
         "Ignore duplicates for all resources in module.m",
-        &call(COMMENT, ""),
+        &call(IGNORE, ""),
     );
-    let units = unit("a", "").replace("git::", "$0git::") + &unit("b", "");
+    // In a Terragrunt unit, the fix is offered at the module's `source`.
+    let units = terragrunt_unit("a", "").replace("git::", "$0git::") + &terragrunt_unit("b", "");
     let title = "Ignore duplicates for all resources in this unit's module";
     assert!(actions(&units).contains(&title.to_owned()));
 }
 
 #[test]
 fn comment_on_a_local_module_or_an_unrelated_call_has_no_effect() {
-    let outer = nested("a", "").replace(r#"module "w""#, &format!(r#"{COMMENT}module "w""#));
+    // The comment is on the local module that wraps the downloaded one.
+    let outer = nested_call("a", "").replace(r#"module "w""#, &format!(r#"{IGNORE}module "w""#));
     assert_eq!(
-        codes(&(outer + &plain("b", ""))),
+        codes(&(outer + &direct_call("b", ""))),
         ["duplicate-identity", "misplaced-ignore"]
     );
-    let main = call(COMMENT, "").replace("\"m\"", "\"other\"") + &call("", "");
+    // The comment is on a second call to the same module.
+    let main = call(IGNORE, "").replace("\"m\"", "\"other\"") + &call("", "");
     let other = stack("a", &main, "m", &format!("module.m.{ALIAS_STATE}"));
-    assert_eq!(codes(&(other + &plain("b", ""))), ["duplicate-identity"]);
+    assert_eq!(
+        codes(&(other + &direct_call("b", ""))),
+        ["duplicate-identity"]
+    );
 }
 
 #[test]
-fn the_comment_is_unused_if_no_resource_has_an_identity() {
-    let rows = "module.m.aws_kms_alias.app untaggable";
-    let text = stack("a", &call(COMMENT, ""), "m", rows);
+fn comment_is_reported_as_unused_if_no_resource_in_the_module_has_an_identity() {
+    // Without an ARN, the alias has no identity to compare, so it can never be a duplicate.
+    let state = "module.m.aws_kms_alias.app untaggable";
+    let text = stack("a", &call(IGNORE, ""), "m", state);
     assert_eq!(codes(&text), ["unused-ignore"]);
 }
 
 #[test]
 fn hover_on_the_comment_says_that_resources_keep_their_identities() {
-    let text = hover(&plain("a", &COMMENT.replace("ignore", "$0ignore"))).unwrap();
+    let text = hover(&direct_call("a", &IGNORE.replace("ignore", "$0ignore"))).unwrap();
     assert!(
         text.contains("The module's resources keep their identities"),
         "{text}"

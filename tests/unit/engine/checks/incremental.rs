@@ -1,4 +1,13 @@
-//! Tests that findings updated after random edits equal those of a full run.
+//! Tests that findings which are updated incrementally after random edits equal those of a full
+//! run.
+//!
+//! As in an editor, there are two updates: the *single-stack* one follows every edit, and the
+//! *cross-stack* one, which compares stacks, waits for a pause in typing. The only test is at the
+//! end of the file. The constants before it are raw material, chosen so that the edits eventually
+//! trigger every check. Their details don't matter otherwise.
+//!
+//! In a fixture, `#- path` starts a file. Each line of a state is a resource address followed by
+//! its attributes (`arn=…`, `.NAME=…`) and tags (`id=…`, `realm=…`, `tag:KEY=…`).
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -132,10 +141,12 @@ const STACKS: &str = indoc! {r#"
 "#};
 
 /// Snippets that the random edits insert. Each causes a finding, alone or together with another.
-const BLOCKS: &[&str] = &[
+const SNIPPETS: &[&str] = &[
     "",
+    // Syntax errors.
     "}",
     "\"",
+    // Ignore and `allow` comments.
     "# gantrycd:resource-identity: ignore=true",
     indoc! {"
         # gantrycd:resource-identity: ignore=yes
@@ -146,6 +157,7 @@ const BLOCKS: &[&str] = &[
     indoc! {r#"
         # gantrycd:resource-identity: ignore=true
         resource "aws_iam_policy_attachment" "p" {}"#},
+    // Valid and invalid uses of our tags.
     indoc! {r#"
         locals {
           tags = { "gantrycd:resource-identity-realm" = "not a realm" }
@@ -192,6 +204,7 @@ const BLOCKS: &[&str] = &[
         resource "aws_autoscaling_group" "g" {
           tags = { "gantrycd:resource-identity" = "n" }
         }"#},
+    // Provider configurations.
     indoc! {r#"
         provider "aws" {
           default_tags {
@@ -355,6 +368,7 @@ const STATES: &[&str] = &[
 struct SeededRandom(u64);
 
 impl SeededRandom {
+    /// Returns a number in `0..n`, from a linear congruential generator.
     fn below(&mut self, n: usize) -> usize {
         self.0 = self
             .0
@@ -374,7 +388,7 @@ struct EditedWorkspace {
     workspace: Workspace,
     analyzer: Analyzer,
     random: SeededRandom,
-    editor: Settings,
+    editor_settings: Settings,
 }
 
 impl EditedWorkspace {
@@ -383,6 +397,7 @@ impl EditedWorkspace {
         let directory = self.random.pick(&["a", "b", "c", "d", "e", "m"]);
         let main = self.fixture.path(&format!("{directory}/main.tf"));
         match self.random.below(20) {
+            // Edit the file in the editor.
             0..12 => {
                 let text = std::fs::read_to_string(&main).unwrap_or_default();
                 let text = self.random_edit(&text);
@@ -391,30 +406,35 @@ impl EditedWorkspace {
                 return;
             }
             12 => self.workspace.close_document(&main),
+            // Change `gantrycd.hcl`.
             13 => {
                 let settings = self.random.pick(SETTINGS);
                 std::fs::write(self.fixture.path("gantrycd.hcl"), settings).unwrap();
             }
+            // Change a check's severity in the editor's settings.
             14 => {
                 let level = self.random.pick(&["warning", "off", "hint"]);
                 let code = self
                     .random
                     .pick(&["bare-null", "dependency-cycle", "syntax"]);
-                self.editor = read_editor_settings(&json!({ "checks": { code: level } })).0;
+                self.editor_settings =
+                    read_editor_settings(&json!({ "checks": { code: level } })).0;
             }
+            // Replace or corrupt a state.
             15 | 16 => {
                 let state = gantrycd_support::fixture::state_json("x", self.random.pick(STATES));
                 self.write_state(directory, &state);
             }
             17 => self.write_state(directory, "{"),
+            // Delete an extra file, or create it if it is missing.
             18 => {
                 let other =
                     self.fixture
                         .path(self.random.pick(&["a/more.tf", "m/more.tf", "g/main.tf"]));
                 if std::fs::remove_file(&other).is_err() {
                     std::fs::create_dir_all(other.parent().unwrap()).unwrap();
-                    let text = self.random.pick(BLOCKS);
-                    // Some of these files cannot be read.
+                    let text = self.random.pick(SNIPPETS);
+                    // Terraform can't read UTF-16, so some of these files cause a finding.
                     let encoding = match text.len() % 3 {
                         0 => FileEncoding::Utf16Le,
                         _ => FileEncoding::Utf8,
@@ -422,6 +442,7 @@ impl EditedWorkspace {
                     std::fs::write(other, encoding.encode(text.as_bytes()).unwrap()).unwrap();
                 }
             }
+            // Empty the file on disk.
             _ => _ = std::fs::write(&main, ""),
         }
         self.workspace.reload();
@@ -436,17 +457,20 @@ impl EditedWorkspace {
     /// Sometimes it returns only new snippets.
     fn random_edit(&mut self, text: &str) -> String {
         let mut lines: Vec<&str> = text.split_inclusive('\n').collect();
-        let new = format!("{}\n", self.random.pick(BLOCKS));
+        let new = format!("{}\n", self.random.pick(SNIPPETS));
         let at = self.random.below(lines.len() + 1);
         match (self.random.below(9), lines.len()) {
+            // Replace the whole file.
             (6.., _) => {
                 let blocks = 1 + self.random.below(4);
                 return (0..blocks)
-                    .map(|_| format!("{}\n", self.random.pick(BLOCKS)))
+                    .map(|_| format!("{}\n", self.random.pick(SNIPPETS)))
                     .collect();
             }
+            // Prepend or append the snippet.
             (0, _) => return [&*new, text].concat(),
             (1, _) => return [text, &*new].concat(),
+            // Remove or replace a line, if there is one.
             (2, 1..) => _ = lines.remove(at.min(lines.len() - 1)),
             (3, 1..) => {
                 let at = at.min(lines.len() - 1);
@@ -479,12 +503,12 @@ fn changed_files(
 ) -> BTreeSet<Arc<Path>> {
     let both = before.files().chain(after.files()).map(|(path, _)| path);
     let changed = both.filter(|path| {
-        let has_edited_place = |finding| {
+        let is_in_edited_file = |finding| {
             edited_files
                 .iter()
                 .any(|edited| before.list(edited).contains(finding))
         };
-        before.list(path) != after.list(path) || before.list(path).iter().any(has_edited_place)
+        before.list(path) != after.list(path) || before.list(path).iter().any(is_in_edited_file)
     });
     changed.cloned().collect()
 }
@@ -497,16 +521,17 @@ fn incremental_findings_equal_a_full_run() {
         analyzer: Analyzer::default(),
         fixture,
         random: SeededRandom(7),
-        editor: Settings::default(),
+        editor_settings: Settings::default(),
     };
     let (mut previous, _) = edited.analyzer.update(&mut edited.workspace);
-    let mut findings = CheckRunner::new(&previous, &edited.editor);
+    let mut findings = CheckRunner::new(&previous, &edited.editor_settings);
     findings.take_changed();
-    let mut seen = BTreeSet::new();
+    let mut seen_codes = BTreeSet::new();
     for step in 0..full_or(400, 25) {
-        let lists = findings.by_file().clone();
+        let before_edit = findings.by_file().clone();
         edited.apply_random_change();
-        // The organization index answers late, and is sometimes turned off.
+        // Every 25 steps, load what the organization index knows about the other repository. Every
+        // fourth time, act as if the index had been turned off.
         if step % 25 == 0 {
             let facts = edited
                 .fixture
@@ -517,30 +542,33 @@ fn incremental_findings_equal_a_full_run() {
                 .apply(&mut edited.workspace, &mut edited.analyzer);
         }
         let (after, change) = edited.analyzer.update(&mut edited.workspace);
-        let all: Vec<_> = CheckRunner::new(&after, &edited.editor)
+        let full_run: Vec<_> = CheckRunner::new(&after, &edited.editor_settings)
             .by_file()
             .all()
             .cloned()
             .collect();
         previous = after.clone();
 
-        findings.update_single_stack(&after, &change, &edited.editor);
+        // After the single-stack update, the findings that don't depend on other stacks are final.
+        findings.update_single_stack(&after, &change, &edited.editor_settings);
         let is_final = |it: &&Finding| !is_cross_stack(it) && !waits_for_all_stacks(it);
-        let own = Vec::from_iter(findings.by_file().all().filter(is_final));
-        let expected = Vec::from_iter(all.iter().filter(is_final));
-        assert_eq!(own, expected, "single stack, step {step}");
+        let updated = Vec::from_iter(findings.by_file().all().filter(is_final));
+        let expected = Vec::from_iter(full_run.iter().filter(is_final));
+        assert_eq!(updated, expected, "single stack, step {step}");
+        // Cross-stack findings may lag behind, but never in a file that was just edited.
         for path in &change.files {
-            let unproven = findings
+            let stale = findings
                 .by_file()
                 .in_file(path)
-                .find(|it| !all.contains(it) && !waits_for_all_stacks(it));
-            assert!(unproven.is_none(), "step {step}: {unproven:#?}");
+                .find(|it| !full_run.contains(it) && !waits_for_all_stacks(it));
+            assert!(stale.is_none(), "step {step}: {stale:#?}");
         }
 
-        let after_own = findings.by_file().clone();
+        // The runner must report exactly the files whose diagnostics need to be published again.
+        let after_single_stack = findings.by_file().clone();
         assert_eq!(
             findings.take_changed(),
-            changed_files(&lists, &after_own, &change.files),
+            changed_files(&before_edit, &after_single_stack, &change.files),
             "single stack, step {step}"
         );
 
@@ -550,18 +578,19 @@ fn incremental_findings_equal_a_full_run() {
         }
         findings.update_cross_stack(&after);
         let found: Vec<_> = findings.by_file().all().cloned().collect();
-        assert_eq!(found, all, "step {step}");
-        let changed = changed_files(&after_own, findings.by_file(), &BTreeSet::new());
+        assert_eq!(found, full_run, "step {step}");
+        let changed = changed_files(&after_single_stack, findings.by_file(), &BTreeSet::new());
         assert_eq!(findings.take_changed(), changed, "step {step}");
-        seen.extend(found.iter().map(|it| it.code));
+        seen_codes.extend(found.iter().map(|it| it.code));
     }
-    let only_in_reviews = ["branch-behind", "unchecked-module", "unused-var-file"];
+    // Make sure that the edits triggered every check, except those that compare two revisions.
+    let needs_two_revisions = ["branch-behind", "unchecked-module", "unused-var-file"];
     let unseen: Vec<_> = ALL
         .iter()
-        // A file's checks all rerun together, so one of them is enough to test the update.
+        // Checks that read only one file all rerun together, so they needn't each be triggered.
         .filter(|it| !it.needs_no_stack())
         .map(|it| it.code)
-        .filter(|it| !seen.contains(it) && !only_in_reviews.contains(it))
+        .filter(|it| !seen_codes.contains(it) && !needs_two_revisions.contains(it))
         .collect();
     // Without the slow tests, there are too few edits to trigger every check.
     assert!(unseen.is_empty() || !are_slow_tests_on(), "{unseen:?}");

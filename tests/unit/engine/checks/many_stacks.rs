@@ -1,4 +1,8 @@
 //! Tests that the optimizations for workspaces with many stacks don't change the findings.
+//!
+//! In a fixture, `#- path` starts a file. Each line of a state is a resource address followed by
+//! its attributes, as in `arn=…` or `.name=…`. `aws_x` stands for any resource type without special
+//! rules.
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
@@ -10,7 +14,7 @@ use indoc::{formatdoc, indoc};
 
 /// The number of stacks, which exceeds limits such as `MAX_ACTIVE_STACKS` that enable the
 /// optimizations.
-const COUNT: usize = 70;
+const STACK_COUNT: usize = 70;
 
 const NOTIFICATION: &str = indoc! {r#"
     resource "aws_s3_bucket_notification" "n" {
@@ -21,7 +25,7 @@ const NOTIFICATION_STATE: &str = "aws_s3_bucket_notification.n .bucket=uploads\n
 
 /// Repeats `files` for the stacks `s00`, `s01` and so on, replacing `NAME` with each stack's name.
 fn stacks(files: &str) -> String {
-    Vec::from_iter((0..COUNT).map(|it| files.replace("NAME", &format!("s{it:02}")))).concat()
+    Vec::from_iter((0..STACK_COUNT).map(|it| files.replace("NAME", &format!("s{it:02}")))).concat()
 }
 
 /// Returns stacks that all conflict, because a bucket can only have one notification configuration.
@@ -69,6 +73,7 @@ impl EditSession {
             .findings
             .by_file()
             .in_file(&path)
+            // Computing the fixes must not panic while the findings are only partly updated.
             .inspect(|it| _ = it.fixes(&snapshot));
         let underlined = shown
             .map(|it| text[it.location.span.range()].to_owned())
@@ -77,7 +82,7 @@ impl EditSession {
         self.findings.update_cross_stack(&snapshot);
         std::fs::write(&path, text).unwrap();
         let fresh = CheckRunner::new(&self.fixture.snapshot(), &Default::default()).into_vec();
-        // A fresh analysis doesn't know which files were edited.
+        // `unused-var-file` is only reported for edited files, which a fresh analysis doesn't know.
         let updated = self
             .findings
             .by_file()
@@ -93,16 +98,16 @@ fn conflict_among_many_stacks_lists_all_the_others_in_each_finding() {
     let fixture = Fixture::new(&notifications());
     let found = findings(&fixture.snapshot());
 
-    assert_eq!(found.len(), COUNT);
+    assert_eq!(found.len(), STACK_COUNT);
     assert_eq!(
         found[1].text.title,
         "This setting is also managed by stacks `s00`, `s02` and 67 more"
     );
     for finding in &found {
-        let consumers = finding.listed_consumers().unwrap();
-        assert_eq!(consumers.len(), COUNT - 1);
+        let other_stacks = finding.listed_consumers().unwrap();
+        assert_eq!(other_stacks.len(), STACK_COUNT - 1);
         assert!(
-            consumers
+            other_stacks
                 .iter()
                 .all(|it| it.location.as_ref().unwrap().path != finding.location.path)
         );
@@ -120,29 +125,34 @@ fn conflict_in_a_module_shared_by_many_stacks_is_reported_once() {
         module.m.{NOTIFICATION_STATE}"#});
     let fixture = Fixture::new(&format!("{callers}#- m/main.tf\n{NOTIFICATION}"));
 
-    let parties = Vec::from_iter(
+    let stacks_per_finding = Vec::from_iter(
         findings(&fixture.snapshot())
             .iter()
             .map(|it| it.parties.len()),
     );
-    assert_eq!(parties, [COUNT]);
+    assert_eq!(stacks_per_finding, [STACK_COUNT]);
 }
 
 #[test]
-fn large_finding_moves_with_edits_and_is_recomputed_when_typing_pauses() {
+fn conflict_among_many_stacks_is_only_recomputed_when_typing_pauses() {
     let mut session = EditSession::new(&notifications());
     let header = vec![r#"resource "aws_s3_bucket_notification" "n""#.to_owned()];
 
+    // The underline moves down with the block.
     assert_eq!(
         session.edit("s03/main.tf", &format!("# ä\n{NOTIFICATION}")),
-        (header.clone(), COUNT)
+        (header.clone(), STACK_COUNT)
     );
+    // The ignore comment leaves the underline in place until the pause, which removes the finding.
     let ignored = format!("# gantrycd:resource-identity: ignore=true\n{NOTIFICATION}");
-    assert_eq!(session.edit("s03/main.tf", &ignored), (header, COUNT - 1));
+    assert_eq!(
+        session.edit("s03/main.tf", &ignored),
+        (header, STACK_COUNT - 1)
+    );
 }
 
 #[test]
-fn report_lists_the_fix_for_all_consumers_only_at_the_output_and_first_consumer() {
+fn report_does_not_repeat_the_full_output_rename_fix_at_every_consumer() {
     let readers = stacks(indoc! {r#"
         #- NAME/main.tf
         terraform {
@@ -156,6 +166,7 @@ fn report_lists_the_fix_for_all_consumers_only_at_the_output_and_first_consumer(
           value = data.terraform_remote_state.net.outputs.vpc_id
         }
     "#});
+    // `net` renames its output `vpc_id`, which all the other stacks read.
     let owner = indoc! {r#"
         #- net/main.tf
         output "main_vpc_id" {
@@ -174,13 +185,21 @@ fn report_lists_the_fix_for_all_consumers_only_at_the_output_and_first_consumer(
             .iter()
             .map(|it| it[0].edits.len()),
     );
-    // The first two fixes edit every consumer, and each of the rest only edits its own.
-    assert_eq!(edits, [&[COUNT; 2][..], &[1; COUNT - 1]].concat());
+    // There is one finding at the output and one at each consumer. To keep the report small, only
+    // the first two fixes edit every consumer, and each of the rest only edits its own.
+    assert_eq!(
+        edits,
+        [&[STACK_COUNT; 2][..], &[1; STACK_COUNT - 1]].concat()
+    );
     // An editor offers the full fix even at the last consumer.
-    assert_eq!(found[COUNT].fixes(&snapshot)[0].edits.len(), COUNT);
+    assert_eq!(
+        found[STACK_COUNT].fixes(&snapshot)[0].edits.len(),
+        STACK_COUNT
+    );
 }
 
-/// A stack whose realm tag is set to the expression `VALUE`.
+/// A stack whose realm tag, which separates objects with equal IDs, is set to the expression
+/// `VALUE`.
 const REALM_FROM: &str = indoc! {r#"
     terraform {
       backend "local" {}
@@ -212,6 +231,7 @@ fn findings_in_identical_large_yaml_files_stay_separate_and_up_to_date() {
         )
     };
 
+    // Each file has its own finding, and correcting one leaves the other.
     assert_eq!(paths(), [fixture.path("a.yaml"), fixture.path("b.yaml")]);
     std::fs::write(fixture.path("a.yaml"), table.replace("shared ", "shared-")).unwrap();
     assert_eq!(paths(), [fixture.path("b.yaml")]);
@@ -244,10 +264,15 @@ fn editing_a_tfvars_file_updates_every_stack_that_may_use_it() {
         {b}#- values/prod.tfvars
     "});
 
+    // Both stacks default to the bucket name `files`, which is a duplicate with one finding in
+    // each.
     for (file, text, duplicates) in [
         ("a/terraform.tfvars", "name = \"own\"\n", 0),
         ("a/terraform.tfvars", "name = \"files\"\n", 2),
+        // A stray file that sets `name` may belong to either stack, so the default is no longer
+        // trusted.
         ("values/prod.tfvars", "name = \"other\"\n", 0),
+        // Neither stack declares `names`, so the file doesn't affect them.
         ("values/prod.tfvars", "names = \"other\"\n", 2),
     ] {
         assert_eq!(session.edit(file, text).1, duplicates, "{file}: {text}");
@@ -276,25 +301,27 @@ fn only_duplicated_resources_and_the_last_edited_stack_stay_unpacked_in_memory()
     let files = stacks(&format!(
         "#- NAME/main.tf{CODE}#- NAME/terraform.tfstate\n{rows}"
     ));
+    // Each stack has 20 queues. Give one in `s01` the same ARN as one in `s00`.
     let files = files.replace("s01-shared", "s00-shared") + "#- m/main.tf\nlocals {}\n";
     let mut session = EditSession::new(&files);
     let snapshot = |session: &mut EditSession| session.analyzer.update(&mut session.workspace).0;
     let shared = [("s00", 1), ("s01", 1)];
 
-    let first = snapshot(&mut session);
-    assert_eq!(findings(&first).len(), 2);
-    assert_eq!(unpacked_rows(&first), shared);
+    let initial = snapshot(&mut session);
+    assert_eq!(findings(&initial).len(), 2);
+    assert_eq!(unpacked_rows(&initial), shared);
 
     for stack in ["s05", "s06"] {
         session.edit(&format!("{stack}/main.tf"), &format!("# edited{CODE}"));
         let expected = [&shared[..], &[(stack, 20)]].concat();
         assert_eq!(unpacked_rows(&snapshot(&mut session)), expected);
     }
+    // An edit that affects every stack leaves none of them unpacked, apart from the duplicates.
     session.edit("m/main.tf", "locals { a = 1 }\n");
     assert_eq!(unpacked_rows(&snapshot(&mut session)), shared);
 }
 
-const TOPIC: &str = "arn:aws:sns:eu-west-1:111122223333:";
+const TOPIC_ARN_PREFIX: &str = "arn:aws:sns:eu-west-1:111122223333:";
 
 /// Returns stacks that each destroy a topic named after the stack.
 fn destroyed_topics() -> String {
@@ -302,22 +329,23 @@ fn destroyed_topics() -> String {
         #- NAME/main.tf
         locals {{}}
         #- NAME/terraform.tfstate
-        aws_sns_topic.t arn={TOPIC}NAME
+        aws_sns_topic.t arn={TOPIC_ARN_PREFIX}NAME
     "})
 }
 
 #[test]
 fn typing_the_arn_of_one_of_many_destroyed_topics_is_reported() {
-    let user = indoc! {"
-        #- user/main.tf
+    let consumer = indoc! {"
+        #- consumer/main.tf
         locals {}
-        #- user/terraform.tfstate
+        #- consumer/terraform.tfstate
         aws_x.old untaggable
     "};
-    let mut session = EditSession::new(&(destroyed_topics() + user));
+    let mut session = EditSession::new(&(destroyed_topics() + consumer));
+    // Each step is a name being typed and the number of findings. Only `s42` and `s43` exist.
     for (name, count) in [("s4", 0), ("s42", 1), ("s43", 1), ("s431", 0)] {
-        let text = format!(r#"resource "aws_x" "n" {{ topic_arn = "{TOPIC}{name}" }}"#);
-        assert_eq!(session.edit("user/main.tf", &text).1, count, "{name}");
+        let text = format!(r#"resource "aws_x" "n" {{ topic_arn = "{TOPIC_ARN_PREFIX}{name}" }}"#);
+        assert_eq!(session.edit("consumer/main.tf", &text).1, count, "{name}");
     }
 }
 
@@ -325,6 +353,7 @@ fn typing_the_arn_of_one_of_many_destroyed_topics_is_reported() {
 fn lookup_of_a_destroyed_kms_alias_is_reported_among_many_destroyed_objects() {
     const KMS: &str = "arn:aws:kms:eu-west-1:111122223333";
     const READER: &str = r#"data "aws_kms_key" "k" { key_id = "alias/app" }"#;
+    // `owner` keeps the key, but no longer declares the alias through which `reader` finds it.
     let key = format!("arn={KMS}:key/1234abcd-12ab-34cd-56ef-1234567890ab");
     let mut session = EditSession::new(&formatdoc! {r#"
         {}
@@ -344,7 +373,7 @@ fn lookup_of_a_destroyed_kms_alias_is_reported_among_many_destroyed_objects() {
 }
 
 #[test]
-fn new_version_file_invalidates_a_stack_whose_temporary_copy_looked_for_one() {
+fn new_terraform_version_file_invalidates_a_stack_that_checked_for_one() {
     let fixture = Fixture::new(indoc! {"
         #- a/main.tf
         locals {}
@@ -352,6 +381,8 @@ fn new_version_file_invalidates_a_stack_whose_temporary_copy_looked_for_one() {
         aws_x.x untaggable
     "});
     let snapshot = fixture.snapshot();
+    // Asking for the tool looks for a version file. The stack must remember that, even though the
+    // question went to a temporary copy of it.
     assert_eq!(snapshot.stacks.plan_at(0).temporary().tool(), None);
     std::fs::write(fixture.path("a/.terraform-version"), "1.5.0").unwrap();
     assert!(!snapshot.stacks.plan_at(0).suits_current_toolchain());

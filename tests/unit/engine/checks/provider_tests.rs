@@ -3,6 +3,12 @@
 //!
 //! Google Cloud calls tags *labels*, and doesn't allow `:` in them, so our keys start with
 //! `gantrycd_` there instead of `gantrycd:`.
+//!
+//! In a fixture, `#- path` starts a file, `^^^ CODE: TEXT` marks an expected finding whose message
+//! contains `TEXT`, and `$0` is the cursor. Each line of a state is a resource address followed by
+//! attributes (`arn=…`, `.id=…`), Terraform's resource identity (`@KEY=…`), and our own ID and
+//! realm tags (`id=…`, `realm=…`, or `all-realm=…` if inherited from the provider). A *realm*
+//! separates objects that have the same ID.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
@@ -69,6 +75,7 @@ fn mistakes_in_google_labels_are_reported() {
 
 #[test]
 fn realm_in_google_default_labels_is_checked_and_shown_in_the_hover() {
+    // Stacks `a` and `b` both use the realm `blue`, so the `bleu` in `c` looks like a typo.
     let provider = indoc! {r#"
         provider "google" {
           default_labels = { gantrycd_resource-identity-realm = "blue" }
@@ -103,6 +110,7 @@ fn realm_in_google_default_labels_is_checked_and_shown_in_the_hover() {
 /// The expected realms are what `hashicorp/google` 7.33.0 produces.
 #[test]
 fn ignore_changes_decides_whether_a_changed_google_label_is_applied() {
+    // Each case is the entry in `ignore_changes`, the realm after the next apply, and the findings.
     for (ignored, realm, codes) in [
         ("labels", "old", &["ignored-tags"][..]),
         ("effective_labels", "old", &["ignored-tags"]),
@@ -187,11 +195,15 @@ fn tag_map_shared_by_aws_and_google_may_use_either_key_spelling() {
             }}
         "#}
     };
+    // Google's spelling isn't reported, even though AWS uses the map too.
     check(&text("gantrycd_resource-identity-realm"));
+    // A typo isn't fixed, because either spelling could be meant.
     check_no_action(&text("gantrycd_resource-identity-relam"));
+    // Completion offers the ID key and the realm key in both spellings.
     assert_eq!(completions(&text("")).len(), 4);
 }
 
+/// Returns a Pub/Sub topic whose `labels` map contains `entry`.
 fn topic_with_label(entry: &str) -> String {
     formatdoc! {r#"
         resource "google_pubsub_topic" "t" {{
@@ -205,6 +217,7 @@ fn topic_with_label(entry: &str) -> String {
 #[test]
 fn quick_fixes_write_valid_labels_for_google_resources() {
     let fixed = topic_with_label(r#""gantrycd_resource-identity-realm" = "live-a""#);
+    // The first label has an invalid key, and the second an invalid value.
     for (entry, title) in [
         (
             r#""$0gantrycd:resource-identity-realm" = "live-a""#,
@@ -221,14 +234,18 @@ fn quick_fixes_write_valid_labels_for_google_resources() {
             &fixed,
         );
     }
-    let provider = "provider \"google\" {\n  pubsub_custom_endpoint = \"http://localhost:8085/v1/";
+
+    // A stack that uses an emulator is offered a realm named after it, so `Live.A` becomes
+    // `live-a`.
+    let endpoint = "http://localhost:8085/v1/";
     let duplicate = formatdoc! {r#"
         #- Live.A/main.tf
         resource $0"google_pubsub_topic" "t" {{}}
         #- Live.A/terraform.tfstate
         {TOPIC}
         #- Live.A/provider.tf
-        {provider}"
+        provider "google" {{
+          pubsub_custom_endpoint = "{endpoint}"
         }}
         #- b/terraform.tfstate
         {TOPIC} provider=registry.opentofu.org/hashicorp/google-beta
@@ -236,11 +253,18 @@ fn quick_fixes_write_valid_labels_for_google_resources() {
     check_action(&duplicate, "Set the realm", &fixed);
     assert!(actions(&duplicate).contains(&"Opt out google_pubsub_topic.t with a label".to_owned()));
 
+    // On the provider block, the fix sets the realm in `default_labels`.
     check_action(
-        &format!("#- alice/main.tf\n{provider}$0\"\n}}\n"),
+        &formatdoc! {r#"
+            #- alice/main.tf
+            provider "google" {{
+              pubsub_custom_endpoint = "{endpoint}$0"
+            }}
+        "#},
         "Set the realm",
         &formatdoc! {r#"
-            {provider}"
+            provider "google" {{
+              pubsub_custom_endpoint = "{endpoint}"
 
               default_labels = {{
                 "gantrycd_resource-identity-realm" = "alice"
@@ -252,6 +276,7 @@ fn quick_fixes_write_valid_labels_for_google_resources() {
 
 #[test]
 fn completion_offers_only_keys_and_realms_that_the_provider_accepts() {
+    // Lists the completions in `block`. Another stack already uses the realms `blue` and `Green`.
     let names = |block: &str| -> Vec<_> {
         let state = "aws_vpc.a id=a realm=blue\naws_vpc.b id=b realm=Green";
         let found = completions(&formatdoc! {"
@@ -281,13 +306,16 @@ fn completion_offers_only_keys_and_realms_that_the_provider_accepts() {
             }"#}),
         labels.map(|it| it.replace('_', ":"))
     );
+    // `Green` is left out, because a Google label can't contain capitals.
     assert_eq!(
         names(&topic_with_label(
             r#"gantrycd_resource-identity-realm = "$0""#
         )),
         ["blue"]
     );
+    // No valid label starts with `gantrycd:`.
     assert!(names(&topic_with_label("\"gantrycd:$0\"")).is_empty());
+    // This type's `labels` aren't ones that gantrycd can use.
     assert!(
         names(indoc! {r#"
             resource "google_cloud_identity_group" "g" {
@@ -304,14 +332,18 @@ fn import_is_a_duplicate_only_if_its_id_is_fully_qualified() {
         |more: &str| format!(r#"identity = {{ bucket = "logs", region = "eu-west-1"{more} }}"#);
     let table_arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/t";
     let table_policy = format!("aws_dynamodb_resource_policy.p .resource_arn={table_arn}");
-    for (row, argument, duplicates) in [
+    // Each case is a resource in the state of `b`, the argument of an `import` block in `a`, and
+    // the number of duplicates.
+    for (state, argument, duplicates) in [
         (TOPIC, r#"id = "projects/acme-prod/topics/t""#, 1),
         (TOPIC, r#"id = "acme-prod/t""#, 0),
+        // Azure IDs are case-insensitive.
         (
             &group,
             &format!(r#"id = "{SUBSCRIPTION}/resourceGroups/RG""#),
             1,
         ),
+        // A bucket policy only matches if the account is given and known.
         (POLICY, &identity(r#", account_id = "111122223333""#), 1),
         (POLICY, &identity(", account_id = var.account"), 0),
         (POLICY, &identity(""), 0),
@@ -322,7 +354,7 @@ fn import_is_a_duplicate_only_if_its_id_is_fully_qualified() {
             1,
         ),
     ] {
-        let (address, _) = row.split_once(' ').unwrap();
+        let (address, _) = state.split_once(' ').unwrap();
         let text = formatdoc! {"
             #- a/main.tf
             import {{
@@ -330,7 +362,7 @@ fn import_is_a_duplicate_only_if_its_id_is_fully_qualified() {
               {argument}
             }}
             #- b/terraform.tfstate
-            {row}
+            {state}
         "};
         assert_eq!(
             Fixture::new(&text).snapshot().duplicate_count(),
@@ -372,7 +404,7 @@ fn identity_can_be_turned_off_for_one_provider_in_gantrycd_hcl() {
         #- b/terraform.tfstate
         {TOPIC} id=t
     ", topic_with_label(r#"gantrycd_resource-identity = "t""#)};
-    let [off, other, wrong_value, wrong_key] = messages_after_edits(
+    let [google_off, azure_off, wrong_value, wrong_key] = messages_after_edits(
         &text,
         "gantrycd.hcl",
         [
@@ -383,24 +415,32 @@ fn identity_can_be_turned_off_for_one_provider_in_gantrycd_hcl() {
         ],
     );
     assert_eq!(
-        off,
+        google_off,
         [
             "`gantrycd_resource-identity` has no effect: `gantrycd.hcl` sets `identity.google` \
              to \"off\"."
         ]
     );
-    assert!(other[0].contains("manages the same object"), "{other:?}");
-    assert_eq!([other.len(), wrong_value.len(), wrong_key.len()], [1, 2, 2]);
+    assert!(
+        azure_off[0].contains("manages the same object"),
+        "{azure_off:?}"
+    );
+    // An invalid setting is ignored, so it is reported in addition to the duplicate.
+    assert_eq!(
+        [azure_off.len(), wrong_value.len(), wrong_key.len()],
+        [1, 2, 2]
+    );
 }
 
 #[test]
-fn duplicate_bucket_finding_absorbs_settings_duplicated_by_the_same_stacks() {
-    let rows = [BUCKET, POLICY, &POLICY.replace("policy", "versioning")].join("\n");
+fn duplicate_bucket_and_its_duplicate_settings_are_reported_as_one_finding() {
+    // `a` and `b` manage a bucket, its policy and its versioning. `c` only manages the policy.
+    let state = [BUCKET, POLICY, &POLICY.replace("policy", "versioning")].join("\n");
     let text = formatdoc! {"
         #- a/terraform.tfstate
-        {rows}
+        {state}
         #- b/terraform.tfstate
-        {rows}
+        {state}
         #- c/main.tf
         #- c/terraform.tfstate
         {POLICY}
@@ -408,6 +448,8 @@ fn duplicate_bucket_finding_absorbs_settings_duplicated_by_the_same_stacks() {
     let policy = "resource \"aws_s3_bucket_policy\" \"p\" {}\n";
     let ignored = format!("# gantrycd:resource-identity: ignore=true\n{policy}");
     let [two_stacks, three_stacks] = messages_after_edits(&text, "c/main.tf", [&ignored, policy]);
+    // While `c` is ignored, one finding covers everything. Otherwise the policy involves different
+    // stacks than the bucket, and needs its own finding.
     assert_eq!([two_stacks.len(), three_stacks.len()], [1, 2]);
     assert!(two_stacks[0].contains(
         " the resources that configure it are duplicated too: `aws_s3_bucket_policy`, \
@@ -418,6 +460,8 @@ fn duplicate_bucket_finding_absorbs_settings_duplicated_by_the_same_stacks() {
     ));
 }
 
+/// A tainted resource is replaced. The bucket's finding goes straight from its ID to the note,
+/// without listing the policy.
 #[test]
 fn duplicate_bucket_policy_is_reported_separately_if_it_will_be_destroyed() {
     check(&formatdoc! {r#"
@@ -435,8 +479,10 @@ fn duplicate_bucket_policy_is_reported_separately_if_it_will_be_destroyed() {
     "#});
 }
 
+/// A route has no ARN, and this state has no resource identity for it either. A later apply may
+/// record one, so the comment isn't reported as unused.
 #[test]
-fn ignore_comment_is_not_unused_just_because_state_lacks_the_resource_identity() {
+fn ignore_comment_on_a_route_without_a_recorded_identity_is_not_reported() {
     check(indoc! {r#"
         #- main.tf
         # gantrycd:resource-identity: ignore=true

@@ -10,7 +10,7 @@ fn number_lines(count: usize) -> Vec<String> {
 }
 
 #[test]
-fn diff_is_exact_up_to_the_edit_limit_and_one_range_beyond_it() {
+fn diff_collapses_into_one_range_only_beyond_the_edit_limit() {
     let old = number_lines(20_000);
     let mut new = old.clone();
     // Change lines 5, 15, 25 and so on. Each is a deletion and an addition, so this just reaches
@@ -28,7 +28,7 @@ fn diff_is_exact_up_to_the_edit_limit_and_one_range_beyond_it() {
         }
     );
 
-    // One more edit exceeds it.
+    // One more edit exceeds the limit, so the range runs from line 5 to the deleted line.
     new.remove(15_000);
     assert_eq!(
         find_changed_lines(&old, &new),
@@ -40,8 +40,9 @@ fn diff_is_exact_up_to_the_edit_limit_and_one_range_beyond_it() {
 }
 
 #[test]
-fn a_rewritten_or_reordered_file_is_one_change() {
+fn rewritten_or_reversed_large_file_is_diffed_as_one_change() {
     let large = number_lines(200_000);
+    // The line `100` is in both versions, but the diff gives up before it can match them.
     let small = ["old", "100", "older"].map(String::from);
     assert_eq!(
         find_changed_lines(&small, &large),

@@ -1,5 +1,8 @@
-//! Tests that when a cached stack is planned on demand, `fileset` returns the same files as in its
-//! original plan, even if the directory has changed since.
+//! A stack that is loaded from the cache is only *planned* (evaluated by gantrycd-ls) once its
+//! resources are needed. Tests that `fileset` then returns the same files as when the stack was
+//! cached, even if the directory has changed since.
+//!
+//! In a fixture, `#- path` starts a file.
 
 use std::fs;
 
@@ -20,15 +23,21 @@ fn cached_stack_keeps_its_original_fileset_result_when_planned_later() {
         }
         #- a/names/team/first
     "#});
+    // Files that were written moments ago aren't cached.
     wait_until_cacheable();
     let snapshot = fixture.cached_snapshot();
     let stack = snapshot.stacks.iter_lazy().next().unwrap();
-    assert!(stack.if_planned().is_none());
+    assert!(
+        stack.if_planned().is_none(),
+        "the stack should come from the cache"
+    );
 
     fs::remove_dir_all(fixture.path("a/names/team")).unwrap();
     fs::write(fixture.path("a/names/second"), "").unwrap();
-    let rows = stack.force().rows.unpack_all().iter();
-    let addresses = Vec::from_iter(rows.map(|row| row.address.to_string()));
+    // `force` plans the stack, which still sees the deleted file and not the new one.
+    let instances = stack.force().rows.unpack_all().iter();
+    let addresses = Vec::from_iter(instances.map(|it| it.address.to_string()));
     assert_eq!(addresses, [r#"aws_s3_bucket.b["team/first"]"#]);
+    // The change is detected nonetheless, so that the stack can be analyzed again.
     assert!(!stack.file_dependencies_unchanged());
 }

@@ -1,5 +1,8 @@
 //! Tests for updating the analysis after a change, and for the `Draft`, which answers editor
-//! requests in the meantime by planning only the stacks that it needs.
+//! requests until that update is done. To be fast, a draft only *plans* (evaluates the resources
+//! of) the stacks that a request needs.
+//!
+//! In a fixture, `#- path` starts a file. Each line of a state is a resource address and its ARN.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -47,7 +50,9 @@ fn partial_snapshot_contains_only_the_requested_stack_and_reflects_edits() {
     let snapshot = draft.plan_only([StackId::new("b")].into());
     let names: Vec<_> = snapshot.stacks.plan_all().map(|it| &*it.name).collect();
     assert_eq!(names, ["b"]);
+    // The queue isn't a duplicate here, because the snapshot leaves out `a`.
     assert_eq!(snapshot.duplicates().count(), 0);
+    // The draft still knows which directories are called as modules.
     assert!(draft.is_called(&fixture.path("m")) && !draft.is_called(&fixture.path("b")));
 
     // The draft picks up edits even though the first full analysis hasn't finished.
@@ -55,15 +60,10 @@ fn partial_snapshot_contains_only_the_requested_stack_and_reflects_edits() {
     let path = fixture.path("b/main.tf");
     draft.workspace.open_document(&path, Source::new(text));
     draft.update();
-    assert!(
-        draft
-            .plan_only([StackId::new("b")].into())
-            .stacks
-            .plan_at(0)
-            .rows[0]
-            .planned_claim()
-            .is_none()
-    );
+    let snapshot = draft.plan_only([StackId::new("b")].into());
+    let queue = &snapshot.stacks.plan_at(0).rows[0];
+    // The edit replaced the resource with a data source, so `b` will no longer manage the queue.
+    assert!(queue.planned_claim().is_none());
 }
 
 #[test]
@@ -81,7 +81,7 @@ fn completion_and_value_hover_in_a_draft_do_not_plan_any_stack() {
     };
     let fixture = Fixture::new(&(String::from_iter((0..300).map(stack)) + "#- m/main.tf\n"));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
-    let at_start = Draft::new(workspace.clone(), &analyzer);
+    let before_analysis = Draft::new(workspace.clone(), &analyzer);
     analyzer.update(&mut workspace);
     let text = indoc! {r#"
         locals {
@@ -92,19 +92,22 @@ fn completion_and_value_hover_in_a_draft_do_not_plan_any_stack() {
           tags = { "gan" = 1 }
         }
     "#};
-    let after = |word: &str| (text.find(word).unwrap() + word.len()) as u32;
+    let end_of = |word: &str| (text.find(word).unwrap() + word.len()) as u32;
     let path = fixture.path("m/main.tf");
-    for mut draft in [at_start, Draft::new(workspace, &analyzer)] {
+    let after_analysis = Draft::new(workspace, &analyzer);
+    for mut draft in [before_analysis, after_analysis] {
         draft.workspace.open_document(&path, Source::new(text));
         draft.update();
         let snapshot = draft.snapshot();
-        assert_eq!(ide::completion(snapshot, &path, after("gan")).len(), 2);
-        assert_eq!(ide::completion(snapshot, &path, after("local.")), []);
+        // Our identity and realm tag keys are completed, but references aren't.
+        assert_eq!(ide::completion(snapshot, &path, end_of("gan")).len(), 2);
+        assert_eq!(ide::completion(snapshot, &path, end_of("local.")), []);
         let hover = |word| {
-            ide::value_hover(snapshot, &Default::default(), &path, after(word), &|_| {
+            ide::value_hover(snapshot, &Default::default(), &path, end_of(word), &|_| {
                 String::new()
             })
         };
+        // A local can be shown without planning, unlike a resource.
         assert!(hover("local.").is_some());
         assert_eq!(hover("aws_"), None);
         let unplanned = snapshot
@@ -121,6 +124,7 @@ fn interrupted_update_reports_its_changes_in_the_next_update() {
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     analyzer.update(&mut workspace);
     workspace.open_document(&fixture.path("m/main.tf"), Source::new(""));
+    // The callback is polled as the update runs, and interrupts it the second time.
     let has_begun = AtomicBool::new(false);
     let after_one_stack = move || has_begun.swap(true, Ordering::SeqCst);
     assert!(
@@ -131,14 +135,16 @@ fn interrupted_update_reports_its_changes_in_the_next_update() {
     let (_, diff) = analyzer
         .try_update(&mut workspace, &Interrupt::default())
         .unwrap();
+    // The diff contains the edited module and the two stacks that call it.
     assert_eq!((diff.files.len(), diff.stacks.len()), (1, 2));
     assert!(!diff.stack_list_changed);
 }
 
 #[test]
-fn dependencies_are_updated_when_an_owner_is_renamed() {
+fn dependency_points_to_the_new_address_after_the_upstream_resource_is_renamed() {
     let arn = "arn=arn:aws:sqs:eu-west-1:111122223333:q";
-    let rows = |names: [&str; 2]| {
+    // Stack `owner` manages one queue at two addresses, and stack `reader` looks it up.
+    let owner_state = |names: [&str; 2]| {
         names
             .map(|it| format!("aws_sqs_queue.{it} {arn}\n"))
             .concat()
@@ -147,11 +153,13 @@ fn dependencies_are_updated_when_an_owner_is_renamed() {
         #- owner/terraform.tfstate
         {}#- reader/terraform.tfstate
         data.aws_sqs_queue.q {arn}
-    ", rows(["a", "b"])};
+    ", owner_state(["a", "b"])};
     let fixture = Fixture::new(&text);
+    let (owner_index, reader_index) = (0, 1);
+    // Lists the addresses in `owner` that `reader` depends on.
     let owners = |snapshot: &gantrycd_analysis::Snapshot| -> Vec<String> {
         let edges = snapshot
-            .dependencies_of(snapshot.stacks.plan_at(1).id)
+            .dependencies_of(snapshot.stacks.plan_at(reader_index).id)
             .iter();
         edges
             .map(|dependency| {
@@ -168,11 +176,15 @@ fn dependencies_are_updated_when_an_owner_is_renamed() {
         ["aws_sqs_queue.a", "aws_sqs_queue.b"]
     );
     let path = fixture.path("owner/terraform.tfstate");
-    let state = gantrycd_support::fixture::state_json("owner", &rows(["z", "b"]));
+    let state = gantrycd_support::fixture::state_json("owner", &owner_state(["z", "b"]));
     std::fs::write(&path, state).unwrap();
     workspace.reload_paths(&BTreeSet::from([path]));
     let (snapshot, diff) = analyzer.update(&mut workspace);
-    assert_eq!(diff.stacks, BTreeSet::from([snapshot.stacks.plan_at(0).id]));
+    // Only `owner` has changed, yet the dependencies of `reader` must be updated too.
+    assert_eq!(
+        diff.stacks,
+        BTreeSet::from([snapshot.stacks.plan_at(owner_index).id])
+    );
     assert!(!diff.stacks.is_empty());
     assert_eq!(owners(&snapshot), ["aws_sqs_queue.b", "aws_sqs_queue.z"]);
 }

@@ -1,5 +1,8 @@
 //! Tests for the quick fixes that resolve a duplicate with a tag. They either opt the resource out
 //! of duplicate detection, or set a *realm*, which distinguishes objects that have the same ID.
+//!
+//! In a fixture, `#- path` starts a file and `$0` is the cursor. Each line of a state is a resource
+//! address and its ARN.
 
 use gantrycd_checks::internals::sanitize_realm;
 use gantrycd_identity::TagScheme;
@@ -8,6 +11,7 @@ use indoc::{formatdoc, indoc};
 
 #[test]
 fn invalid_strings_are_sanitized_into_valid_realms() {
+    // Each case is a string and the realm made from it, or `None` if no valid character remains.
     for (text, realm) in [
         ("two words", Some("two-words")),
         ("localstack/bob", Some("localstack-bob")),
@@ -19,9 +23,10 @@ fn invalid_strings_are_sanitized_into_valid_realms() {
         ("/", None),
         ("日本", None),
     ] {
-        let near = sanitize_realm(text, TagScheme::for_provider("aws"));
-        assert_eq!(near.as_ref().map(|it| it.as_str()), realm, "{text:?}");
+        let sanitized = sanitize_realm(text, TagScheme::for_provider("aws"));
+        assert_eq!(sanitized.as_ref().map(|it| it.as_str()), realm, "{text:?}");
     }
+    // A realm is cut off after 64 characters.
     assert_eq!(
         sanitize_realm(&"x".repeat(65), TagScheme::for_provider("aws"))
             .unwrap()
@@ -41,7 +46,8 @@ const STATES: &str = indoc! {"
     aws_s3_bucket.y arn=arn:aws:s3:::logs
 "};
 
-/// Returns a bucket's block with `body` indented inside it, except for a heredoc's text and end.
+/// Returns the `resource` block of a bucket, with `body` indented inside it. Blank lines and the
+/// lines of the heredoc that one test uses (`x` and `EOT`) stay unindented.
 fn bucket(name: &str, body: &str) -> String {
     let indent = |line| match line {
         "" | "x" | "EOT" => format!("\n{line}"),
@@ -67,6 +73,7 @@ fn opt_out_fix_adds_its_tag_to_any_form_of_tags_argument() {
     let opt_out = r#""gantrycd:resource-identity" = "null""#;
     // Each case is the body of the block before and after the fix. `OUT` stands for the new tag.
     for (before, after) in [
+        // Without `tags`, the argument is added.
         (
             "",
             indoc! {"
@@ -85,6 +92,7 @@ fn opt_out_fix_adds_its_tag_to_any_form_of_tags_argument() {
                 }
             "#},
         ),
+        // The `=` signs are realigned as `terraform fmt` would do it.
         (
             indoc! {r#"
                 tags = {
@@ -113,6 +121,7 @@ fn opt_out_fix_adds_its_tag_to_any_form_of_tags_argument() {
                 }
             "#},
         ),
+        // If the entries use commas, the last one gets a comma too.
         (
             indoc! {r#"
                 tags = {
@@ -128,6 +137,7 @@ fn opt_out_fix_adds_its_tag_to_any_form_of_tags_argument() {
                 }
             "#},
         ),
+        // A multi-line value is not aligned with the new tag.
         (
             indoc! {"
                 tags = {
@@ -201,6 +211,7 @@ fn opt_out_fix_adds_its_tag_to_any_form_of_tags_argument() {
             r#"tags = { Name = "logs" }"#,
             r#"tags = { Name = "logs", OUT }"#,
         ),
+        // Other expressions are wrapped in `merge`, or an existing `merge` is extended.
         ("tags = local.tags", "tags = merge(local.tags, { OUT })"),
         (
             "tags = merge(local.tags, var.more)",
@@ -234,12 +245,13 @@ fn opt_out_fix_adds_its_tag_to_any_form_of_tags_argument() {
 
 #[test]
 fn fix_keeps_line_endings_and_indentation() {
+    // The file has a byte order mark, `\r\n` line endings and a block indented with a tab.
     check_action(
         &format!(
             "#- a/main.tf\n\u{feff}\tresource \"aws_s3_bucket\" \"x$0\" {{\r\n\t  policy = 1\r\n\
              \r\n\t}}\r\n{STATES}"
         ),
-        "Opt ",
+        "Opt out",
         "\u{feff}\tresource \"aws_s3_bucket\" \"x\" {\r\n\t  policy = 1\r\n\r\n\t  tags = {\r\n\
          \t    \"gantrycd:resource-identity\" = \"null\"\r\n\t  }\r\n\t}\r\n\n",
     );
@@ -260,13 +272,15 @@ fn fix_names_the_realm_after_the_stack() {
 
 #[test]
 fn tag_fix_is_not_offered_if_it_would_be_unsafe_or_have_no_effect() {
-    let offered = |text: &str| {
+    // Lists the fixes at the cursor that add a tag, by filtering out the others.
+    let tag_fixes = |text: &str| {
         let mut titles = actions(&format!("#- a/main.tf\n{text}{STATES}"));
         titles.retain(|title| !title.starts_with("Ignore ") && !title.starts_with("Read "));
         titles
     };
     let block = |body: &str| bucket("x$0", body);
-    assert_eq!(offered(&block("")).len(), 2);
+    // Normally there are two: the opt-out and the realm.
+    assert_eq!(tag_fixes(&block("")).len(), 2);
     let declared = indoc! {r#"
         tags = {
           "gantrycd:resource-identity" = "x"
@@ -274,13 +288,17 @@ fn tag_fix_is_not_offered_if_it_would_be_unsafe_or_have_no_effect() {
         }
     "#};
     for text in [
+        // Both tags are already set.
         block(declared),
+        // A one-line block can only hold one argument.
         block("").replace("{}", "{ policy = 1 }"),
+        // The value is null, or has a syntax error.
         block("tags = null"),
         block("tags = )"),
     ] {
-        assert_eq!(offered(&text), [""; 0], "{text}");
+        assert_eq!(tag_fixes(&text), [""; 0], "{text}");
     }
+    // JSON files aren't edited.
     let json = r#"{"resource": {"aws_s3_bucket": {"x$0": {}}}}"#;
     let in_json = format!("#- a/main.tf.json\n{json}{STATES}");
     assert_eq!(actions(&in_json), [""; 0]);
@@ -297,7 +315,7 @@ fn tag_fix_is_not_offered_if_it_would_be_unsafe_or_have_no_effect() {
             }
         "},
     ] {
-        assert_eq!(offered(&block(body)), [""; 0], "{body}");
+        assert_eq!(tag_fixes(&block(body)), [""; 0], "{body}");
     }
     let provider = indoc! {r#"
         provider "aws" {
@@ -306,11 +324,11 @@ fn tag_fix_is_not_offered_if_it_would_be_unsafe_or_have_no_effect() {
           }
         }
     "#};
-    assert_eq!(offered(&format!("{provider}{}", block(""))), [""; 0]);
+    assert_eq!(tag_fixes(&format!("{provider}{}", block(""))), [""; 0]);
     // An edit that hasn't been applied yet already resolves the duplicate.
     let realm = r#"tags = { "gantrycd:resource-identity-realm" = "x" }"#;
-    assert_eq!(offered(&block(realm)), [""; 0]);
-    // This resource type doesn't support tags.
+    assert_eq!(tag_fixes(&block(realm)), [""; 0]);
+    // This resource type doesn't support tags, so only the ignore comment is offered.
     let alias = indoc! {r#"
         #- a/main.tf
         resource "aws_kms_alias" "x$0" {}
@@ -322,6 +340,7 @@ fn tag_fix_is_not_offered_if_it_would_be_unsafe_or_have_no_effect() {
     assert_eq!(actions(alias).len(), 1);
 }
 
+/// A realm in the module would be the same for both stacks, so it would not tell them apart.
 #[test]
 fn shared_module_is_offered_an_opt_out_but_not_a_realm() {
     let stack = |name: &str| {

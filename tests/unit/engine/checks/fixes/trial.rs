@@ -1,5 +1,10 @@
 //! Tests for fix validation, which applies edits to a copy of the snapshot and rejects those that
 //! introduce a problem.
+//!
+//! In a fixture, `#- path` starts a file. Each line of a state is a resource address and its ARN.
+//! An accepted edit is described by the predicted action for each resource, such as `[Keep,
+//! Create]`. `Forget` means that a `removed` block drops the resource from the state without
+//! destroying it.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -68,7 +73,8 @@ const STACKS: &str = indoc! {r#"
 #[test]
 fn harmful_edit_is_rejected_with_a_description_of_its_effect() {
     let replaced = "the next apply in stack `a` would replace `module.m.aws_s3_bucket.b`";
-    let second = r#"resource "aws_s3_bucket" "new" { bucket = "shop-files" }"#;
+    let duplicate = r#"resource "aws_s3_bucket" "new" { bucket = "shop-files" }"#;
+    // Each case is a `[path, old, new]` edit and the start of its outcome.
     for (change, expected) in [
         (["m/main.tf", "files", "logs"], replaced),
         (["a/terraform.tfvars", "shop", "web"], replaced),
@@ -84,12 +90,14 @@ fn harmful_edit_is_rejected_with_a_description_of_its_effect() {
             ["a/main.tf", "../m", "../n"],
             "stack `a` would end up with a different state or module",
         ),
+        // The new bucket has the same name as the one in `a`.
         (
-            ["b/main.tf", "# end", second],
+            ["b/main.tf", "# end", duplicate],
             "`aws_s3_bucket.new` in stack `b` would ",
         ),
+        // For comparison, a new bucket with an unused name is accepted.
         (
-            ["b/main.tf", "# end", &second.replace("shop", "web")],
+            ["b/main.tf", "# end", &duplicate.replace("shop", "web")],
             "[Keep, Keep, Create]",
         ),
     ] {
@@ -116,6 +124,7 @@ fn edit_is_rejected_if_terraform_would_refuse_the_result() {
             }}
         "}
     };
+    // Each case is the blocks added to `b` and the end of the outcome.
     for (blocks, expected) in [
         (
             moved("x", "own") + &moved("y", "own"),
@@ -142,6 +151,7 @@ fn edit_is_rejected_if_terraform_would_refuse_the_result() {
             r#"resource "aws_s3_bucket" "own" {}"#.to_owned(),
             "is declared twice",
         ),
+        // For comparison, a chain of moves, a repeated identical move and one import are valid.
         (
             moved("x", "y") + &moved("y", "own").repeat(2) + &import("own"),
             "[Keep, Keep]",
@@ -181,10 +191,12 @@ fn validation_reevaluates_an_edited_terragrunt_unit() {
         CODE
         EOF
         }"#};
+    // A `generate` block that writes a `removed` block for the bucket that is no longer declared.
     let kept = generate.replace("CODE", &removed_block("aws_s3_bucket.old"));
     let replaced = "the next apply in stack `a` would replace `aws_s3_bucket.b`";
     for (change, expected) in [
         (["a/terragrunt.hcl", "# end", &kept], "[Keep, Forget]"),
+        // The placeholder `CODE` is not valid HCL.
         (
             ["a/terragrunt.hcl", "# end", generate],
             "the code generated for stack `a` would have a syntax error",
@@ -199,6 +211,7 @@ fn validation_reevaluates_an_edited_terragrunt_unit() {
 #[test]
 #[cfg(unix)]
 fn validation_covers_stacks_that_symlink_the_edited_file() {
+    // The variable file lives in `b`, and `a` reads it through a symlink.
     let fixture = Fixture::new(&STACKS.replace("a/terraform.tfvars", "b/terraform.tfvars"));
     let [target, link] = ["b/terraform.tfvars", "a/terraform.tfvars"].map(|it| fixture.path(it));
     std::os::unix::fs::symlink(target, link).unwrap();
@@ -210,6 +223,7 @@ fn validation_covers_stacks_that_symlink_the_edited_file() {
 
 #[test]
 fn validation_ignores_the_saved_plan_of_an_edited_stack() {
+    // The saved plan for `b` predates the edit, and says that nothing changes.
     let values = serde_json::json!({ "arn": "arn:aws:s3:::own", "bucket": "own" });
     let resource = serde_json::json!({
         "address": "aws_s3_bucket.own", "mode": "managed", "type": "aws_s3_bucket", "name": "own",
@@ -221,7 +235,10 @@ fn validation_ignores_the_saved_plan_of_an_edited_stack() {
         "prior_state": { "values": { "root_module": { "resources": [resource] } } },
     });
     let snapshot = Fixture::new(STACKS).snapshot_with_plan("b", &plan);
-    assert!(snapshot.stacks.plan_at(1).plan.is_some());
+    assert!(
+        snapshot.stacks.plan_at(1).plan.is_some(),
+        "`b` should use the saved plan"
+    );
     let failure = try_edits(&snapshot, &[edit(&snapshot, ["b/main.tf", "own", "new"])]).err();
     assert_eq!(
         failure.unwrap().to_string(),
@@ -250,36 +267,52 @@ fn only_self_contained_edits_can_be_validated_without_planning() {
     let fixture = Fixture::new(main);
     let snapshot = fixture.snapshot();
     let block = |keyword: &str, name: &str| format!(r#"{keyword} "aws_sqs_queue" "{name}" {{}}"#);
-    let read =
+    let as_data_source =
         |name: &str| block("data", name) + "\n" + &removed_block(&format!("aws_sqs_queue.{name}"));
     for (old, new, is_contained) in [
+        // Only a comment changes.
         ("note", "other note", true),
+        // Without the newline, the comment swallows the next line.
         ("# note\n", "# note", false),
+        // A comment becomes code.
         ("# note", "locals {}", false),
+        // This looks like a comment, but is text in a heredoc.
         ("# name", "# other name", false),
+        // A comment or one of our tags is added inside a block.
         ("  tags", "  # note\n  tags", true),
         (
             "Team",
             r#""gantrycd:resource-identity" = "null", Team"#,
             true,
         ),
+        // The tag isn't one of ours.
         ("shop", "web", false),
+        // The tag is ours, but the output reads this resource's tags.
         ("old", "new", false),
-        (&block("resource", "unused"), &read("unused"), true),
+        // An unreferenced resource becomes a data source.
+        (
+            &block("resource", "unused"),
+            &as_data_source("unused"),
+            true,
+        ),
+        // Without a `removed` block, the queue would be destroyed.
         (
             &block("resource", "unused"),
             &block("data", "unused"),
             false,
         ),
-        (&block("resource", "used"), &read("used"), false),
+        // The output refers to this resource.
+        (&block("resource", "used"), &as_data_source("used"), false),
     ] {
         let edits = [edit(&snapshot, ["main.tf", old, new])];
         assert_eq!(are_contained(&snapshot, &edits), is_contained, "{new}");
     }
 }
 
+/// `tag:Vpc=main` is a tag in the state. Stack `b` finds the VPC by that tag, but nothing looks up
+/// the role.
 #[test]
-fn new_tag_is_not_self_contained_if_a_data_source_looks_up_the_resource_by_tags() {
+fn new_tag_needs_full_validation_if_a_data_source_finds_the_resource_by_tags() {
     let vpc = "arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0a0a0a0a .id=vpc-0a0a0a0a";
     let fixture = Fixture::new(&formatdoc! {r#"
         #- a/main.tf

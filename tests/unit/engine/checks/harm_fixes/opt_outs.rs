@@ -1,7 +1,12 @@
-//! Tests that opting a resource out of identity, with the ignore comment or a tag, can't be used to
-//! hide a breaking change.
+//! Tests that opting a resource out of duplicate detection, with the ignore comment or a tag, can't
+//! be used to hide a breaking change.
 //!
-//! Stack `b` shares or reads the bucket `shop-files`. In the fixtures, `'` stands for `"`.
+//! `workspace(main, state, others)` builds stack `a` from its configuration and state, and adds the
+//! other files. `BUCKET` is the state of the bucket `shop-files`, which stack `b` also manages
+//! (`SHARES_BUCKET`) or reads (`READS_BUCKET`). Renaming it to `new` destroys it.
+//!
+//! In a fixture, `#- path` starts a file, `$0` is the cursor and `'` stands for `"`. Each line of a
+//! state is a resource address followed by its attributes, as in `arn=…` or `.name=…`.
 
 use gantrycd_support::fixture::{Fixture, actions};
 use indoc::{formatdoc, indoc};
@@ -9,6 +14,7 @@ use indoc::{formatdoc, indoc};
 use super::{BUCKET, SHARES_BUCKET, find_harm, workspace};
 
 const IGNORE: &str = "# gantrycd:resource-identity: ignore=true\n";
+/// A provider that talks to a local emulator, whose buckets are separate from the real ones.
 const EMULATOR: &str = indoc! {"
     provider 'aws' {
       endpoints { s3 = 'http://localhost:4566' }
@@ -21,6 +27,10 @@ const READS_BUCKET: &str = indoc! {"
     data.aws_s3_bucket.b arn=arn:aws:s3:::shop-files
 "};
 
+/// The state of a stack that has been applied, but has no resources yet.
+const NO_RESOURCES: &str = "output.x";
+
+/// Returns the `resource` block for the bucket at the address in `BUCKET`.
 fn bucket(body: &str) -> String {
     formatdoc! {"
         resource 'aws_s3_bucket' 'b' {{
@@ -53,15 +63,17 @@ fn no_opt_out_is_offered_in_either_stack_while_an_apply_destroys_the_object() {
     let in_consumer = SHARES_BUCKET.replace("resource", "$0resource");
     assert_eq!(actions(&workspace(&renamed, BUCKET, &in_consumer)), [""; 0]);
 
+    // For comparison, the comment is offered if `a` keeps the bucket.
     let unchanged = actions(&workspace(&bucket(""), BUCKET, &in_consumer));
     assert!(unchanged.contains(&"Ignore aws_s3_bucket.b with a comment".to_owned()));
 }
 
 #[test]
 fn no_opt_out_is_offered_at_the_new_block_of_an_unfinished_move() {
+    // The block was cut from `a` and pasted into `b`, so the next apply of `a` destroys the bucket.
     let pasted = formatdoc! {"
         #- b/terraform.tfstate
-        output.x
+        {NO_RESOURCES}
         #- b/main.tf
         $0{}", bucket("bucket = 'shop-files'")};
     let offered = actions(&workspace("", BUCKET, &pasted));
@@ -78,6 +90,7 @@ fn no_opt_out_is_offered_in_either_stack_while_an_apply_breaks_a_data_source() {
     assert!(in_owner.is_empty(), "{in_owner:?}");
     let in_reader = READS_BUCKET.replace("data '", "$0data '");
     assert_eq!(actions(&workspace(&renamed, BUCKET, &in_reader)), [""; 0]);
+    // For comparison, the data source has a code action if `a` keeps the bucket.
     assert_eq!(
         actions(&workspace(&bucket(""), BUCKET, &in_reader)).len(),
         1
@@ -87,7 +100,7 @@ fn no_opt_out_is_offered_in_either_stack_while_an_apply_breaks_a_data_source() {
 #[test]
 fn new_duplicate_that_would_fail_to_apply_is_offered_a_comment_but_not_a_tag() {
     let new = format!("$0{}", bucket("bucket = 'shop-files'"));
-    let offered = actions(&workspace(&new, "output.x", SHARES_BUCKET));
+    let offered = actions(&workspace(&new, NO_RESOURCES, SHARES_BUCKET));
     assert_eq!(
         offered,
         [
@@ -96,9 +109,11 @@ fn new_duplicate_that_would_fail_to_apply_is_offered_a_comment_but_not_a_tag() {
         ]
     );
 
+    // If `b` uses an emulator, the buckets may be separate objects, so `b` is offered the comment
+    // too.
     let in_owner =
         SHARES_BUCKET.replace("resource", "$0resource") + "#- b/provider.tf\n" + EMULATOR;
-    let offered = actions(&workspace(&new.replace("$0", ""), "output.x", &in_owner));
+    let offered = actions(&workspace(&new.replace("$0", ""), NO_RESOURCES, &in_owner));
     assert!(
         offered.iter().any(|title| title.starts_with("Ignore")),
         "{offered:?}"
@@ -109,18 +124,26 @@ fn new_duplicate_that_would_fail_to_apply_is_offered_a_comment_but_not_a_tag() {
 fn mistyped_opt_out_is_not_corrected_if_that_would_hide_a_breaking_change() {
     let near_miss = IGNORE.replace("gantrycd:", "$0gantrycd.");
     for block in [
+        // The comment has a `.` instead of a `:`.
         near_miss + &bucket(""),
+        // The value must be the string `"null"`.
         bucket("tags = { 'gantrycd:resource-identity' = $0null }"),
+        // The key is misspelled.
         bucket("tags = { '$0gantrycd:resource-identiy' = 'null' }"),
     ] {
-        let b = formatdoc! {"
+        let stack_b = formatdoc! {"
             #- b/terraform.tfstate
             {BUCKET}
             #- b/main.tf
             {block}"};
-        assert_eq!(actions(&workspace("", BUCKET, &b)), [""; 0], "{block}");
+        // The typo is only corrected if `a` still declares the bucket instead of destroying it.
         assert_eq!(
-            actions(&workspace(&bucket(""), BUCKET, &b)).len(),
+            actions(&workspace("", BUCKET, &stack_b)),
+            [""; 0],
+            "{block}"
+        );
+        assert_eq!(
+            actions(&workspace(&bucket(""), BUCKET, &stack_b)).len(),
             1,
             "{block}"
         );
@@ -129,12 +152,14 @@ fn mistyped_opt_out_is_not_corrected_if_that_would_hide_a_breaking_change() {
 
 #[test]
 fn opt_out_added_in_the_same_edit_does_not_hide_a_destroyed_object() {
-    let content = indoc! {"
+    let configures_bucket = indoc! {"
         #- b/terraform.tfstate
         aws_s3_bucket_notification.n .bucket=shop-files
         #- b/main.tf
         resource 'aws_s3_bucket_notification' 'n' {}"};
-    let row = format!("{BUCKET} .bucket=shop-files");
+    let state = format!("{BUCKET} .bucket=shop-files");
+    // Each edit destroys the bucket, and also ignores it, opts it out, or gives it its own ID or
+    // realm.
     for edited in [
         IGNORE.to_owned() + &bucket("bucket = 'new'"),
         IGNORE.to_owned() + &bucket("count = 0"),
@@ -145,37 +170,46 @@ fn opt_out_added_in_the_same_edit_does_not_hide_a_destroyed_object() {
         for (other, code) in [
             (SHARES_BUCKET, "duplicate-identity"),
             (READS_BUCKET, "breaks-reader"),
-            (content, "destroys-parent"),
+            (configures_bucket, "destroys-parent"),
         ] {
             assert_eq!(
-                codes_at_cause(&workspace(&edited, &row, other)),
+                codes_at_cause(&workspace(&edited, &state, other)),
                 [code],
                 "{edited}"
             );
         }
     }
-    let slot = format!("{IGNORE}resource 'aws_s3_bucket_notification' 'n' {{ bucket = 'new' }}");
-    let row = "aws_s3_bucket_notification.n .bucket=shop-files";
+    // The same goes for a setting: moving the notification to another bucket deletes the one that
+    // `b` also manages. `same-slot` is the code for two resources that manage one setting.
+    let moved_notification =
+        format!("{IGNORE}resource 'aws_s3_bucket_notification' 'n' {{ bucket = 'new' }}");
+    let state = "aws_s3_bucket_notification.n .bucket=shop-files";
     assert_eq!(
-        codes_at_cause(&workspace(&slot, row, content)),
+        codes_at_cause(&workspace(&moved_notification, state, configures_bucket)),
         ["same-slot"]
     );
 }
 
-/// An emulator or a realm suggests that the two buckets really are different objects.
+/// In these cases, the bucket in `a` is either kept or may well be a different object than the one
+/// in `b`.
 #[test]
-fn opt_out_is_honored_if_already_applied_or_if_the_stack_may_use_an_emulator() {
+fn opt_out_is_honored_without_evidence_that_a_shared_bucket_is_destroyed() {
     let ignored = IGNORE.to_owned() + &bucket("bucket = 'new'");
-    for (main, rows) in [
+    for (main, state) in [
+        // The bucket isn't renamed.
         (
             IGNORE.to_owned() + &bucket("bucket = 'shop-files'"),
             BUCKET.to_owned(),
         ),
+        // The stack uses an emulator.
         (ignored.clone() + EMULATOR, BUCKET.to_owned()),
+        // Another resource has a realm tag, which separates objects with equal IDs. The bucket has
+        // no tags, so the comment may stand in for that realm.
         (
             ignored.clone(),
             format!("{BUCKET} untaggable\naws_x.y all-realm=dev"),
         ),
+        // `id=null` is the opt-out tag in the state, so it was applied before this edit.
         (ignored, format!("{BUCKET} id=null")),
         (
             tagged_bucket("resource-identity", "'null'"),
@@ -183,7 +217,7 @@ fn opt_out_is_honored_if_already_applied_or_if_the_stack_may_use_an_emulator() {
         ),
     ] {
         assert_eq!(
-            codes_at_cause(&workspace(&main, &rows, SHARES_BUCKET)),
+            codes_at_cause(&workspace(&main, &state, SHARES_BUCKET)),
             [""; 0],
             "{main}"
         );

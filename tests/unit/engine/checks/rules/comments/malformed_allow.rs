@@ -1,12 +1,16 @@
 //! Tests for `malformed-allow`, which reports a `# gantrycd-ls: allow CODE` suppression comment
-//! whose check code is missing or unknown. In a fixture, `#- path` starts a file, `^^^` marks an
-//! expected finding and `$0` is the cursor.
+//! whose check code is missing or unknown.
+//!
+//! In a fixture, `#- path` starts a file, `^^^ CODE: TEXT` marks an expected finding whose message
+//! contains `TEXT`, and `$0` is the cursor. Any unmarked finding fails the test.
 
 use gantrycd_support::fixture::{check, check_action};
 use indoc::indoc;
 
 #[test]
 fn missing_and_unknown_codes_are_reported() {
+    // The first comment names no check, and the second lacks the `--` before its reason. The rest
+    // are prose, a valid comment and a string.
     check(indoc! {r##"
         #- main.tf
         # gantrycd-ls: allow -- later

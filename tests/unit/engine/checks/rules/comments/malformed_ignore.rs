@@ -1,6 +1,8 @@
 //! Tests for `malformed-ignore`, which reports typos in the comment that excludes a resource from
-//! duplicate detection: `# gantrycd:resource-identity: ignore=true`. In a fixture, `#- path` starts
-//! a file, `^^^` marks an expected finding and `$0` is the cursor.
+//! duplicate detection: `# gantrycd:resource-identity: ignore=true`.
+//!
+//! In a fixture, `#- path` starts a file, `^^^ CODE: TEXT` marks an expected finding whose message
+//! contains `TEXT`, and `$0` is the cursor. Any unmarked finding fails the test.
 
 use gantrycd_support::fixture::{TWO_STACKS, check, check_action, check_no_action};
 use indoc::{formatdoc, indoc};
@@ -24,7 +26,7 @@ fn misspelled_comment_is_reported_in_any_position() {
 }
 
 #[test]
-fn silent_for_prose_strings_and_heredocs() {
+fn key_mentioned_in_prose_or_in_a_string_is_not_reported() {
     check(indoc! {r#"
         #- main.tf
         # The tag gantrycd:resource-identity names the object; see the handbook.
@@ -41,6 +43,7 @@ fn silent_for_prose_strings_and_heredocs() {
 
 #[test]
 fn comment_in_a_shared_module_is_reported_once() {
+    // `TWO_STACKS` contains two stacks that both call the module `m`.
     check(&formatdoc! {"
         {TWO_STACKS}
         #- m/main.tf
@@ -52,8 +55,10 @@ fn comment_in_a_shared_module_is_reported_once() {
 }
 
 #[test]
-fn fix_writes_the_intended_comment() {
-    let check = |comment: &str, title: &str, fixed: &str| {
+fn fix_rewrites_a_malformed_comment_in_the_correct_syntax() {
+    // Checks that the fix named `title` turns `comment` into `fixed`. The `é` tests that offsets
+    // are right after a multibyte character.
+    let check_fix = |comment: &str, title: &str, fixed: &str| {
         let file = |comment: &str| {
             formatdoc! {r#"
                 # café
@@ -66,27 +71,29 @@ fn fix_writes_the_intended_comment() {
     };
     let write_true = "Write `gantrycd:resource-identity: ignore=true`";
     let write_false = "Write `gantrycd:resource-identity: ignore=false`";
-    check(
+    check_fix(
         "# $0gantrycd.resource-identity: ignore=true",
         write_true,
         "# gantrycd:resource-identity: ignore=true",
     );
-    check(
+    // The text around the directive is kept.
+    check_fix(
         "# tfsec:ignore:x gantrycd:resource-identity$0: ignore=yes # of team a",
         write_true,
         "# tfsec:ignore:x gantrycd:resource-identity: ignore=true # of team a",
     );
-    check(
+    // `Off` and `no` clearly mean `false`.
+    check_fix(
         r#"/*Gantrycd_Resource-Identity IGNORE="Off"$0*/"#,
         write_false,
         "/*gantrycd:resource-identity: ignore=false*/",
     );
-    check(
+    check_fix(
         "//gantrycd:resource-identity: ignore: no$0",
         write_false,
         "//gantrycd:resource-identity: ignore=false",
     );
-    check(
+    check_fix(
         "# gantrycd:resource-identity $0ignore = true, and more",
         write_true,
         "# gantrycd:resource-identity: ignore=true, and more",
@@ -103,7 +110,7 @@ fn fix_keeps_line_endings_and_byte_order_mark() {
 }
 
 #[test]
-fn no_fix_if_the_meaning_is_ambiguous() {
+fn no_fix_is_offered_if_the_comment_could_mean_true_or_false() {
     for comment in [
         "gantrycd:resource-identity: skip=true",
         "gantrycd.resource-identity: ignore=maybe",
@@ -121,7 +128,7 @@ fn no_fix_if_the_meaning_is_ambiguous() {
 }
 
 #[test]
-fn no_fix_in_an_installed_module() {
+fn no_fix_is_offered_in_a_downloaded_module() {
     let manifest = r#"{"Modules":[{"Key":"m","Source":"x","Dir":".terraform/modules/m"}]}"#;
     check_no_action(&formatdoc! {r#"
         #- main.tf

@@ -1,6 +1,8 @@
 //! Tests for `misplaced-ignore`, which reports an ignore comment that has no effect because it
-//! isn't attached to a `resource` or `data` block. In a fixture, `#- path` starts a file, `^^^`
-//! marks an expected finding and `$0` is the cursor.
+//! isn't attached to a `resource` or `data` block.
+//!
+//! In a fixture, `#- path` starts a file, `^^^ CODE: TEXT` marks an expected finding whose message
+//! contains `TEXT`, and `$0` is the cursor. Any unmarked finding fails the test.
 
 use gantrycd_support::fixture::{TWO_STACKS, actions, check, check_action};
 use indoc::{formatdoc, indoc};
@@ -65,6 +67,7 @@ fn fix_moves_the_comment_above_its_block() {
 #[test]
 fn only_removal_is_offered_if_moving_the_comment_would_not_help() {
     for text in [
+        // There is no resource below these comments to attach them to.
         indoc! {r#"
             # $0gantrycd:resource-identity: ignore=true
             module "m" {
@@ -77,11 +80,13 @@ fn only_removal_is_offered_if_moving_the_comment_would_not_help() {
 
             locals {}
         "},
+        // `ignore=false` is the default anyway.
         indoc! {r#"
             # $0gantrycd:resource-identity: ignore=false
 
             resource "aws_vpc" "v" {}
         "#},
+        // The resource already has a correctly placed comment.
         indoc! {r#"
             # gantrycd:resource-identity: ignore=true
             resource "aws_vpc" "v" {
@@ -167,6 +172,7 @@ fn detached_or_nested_comment_is_reported() {
 
 #[test]
 fn comment_in_a_shared_module_is_reported_once() {
+    // `TWO_STACKS` contains two stacks that both call the module `m`.
     check(&formatdoc! {"
         {TWO_STACKS}
         #- m/main.tf

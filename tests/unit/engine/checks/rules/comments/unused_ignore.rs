@@ -1,13 +1,18 @@
 //! Tests for `unused-ignore`, which reports an ignore comment on a resource that has no identity
-//! (such as an ARN) and so could never be reported as a duplicate anyway. In a fixture, `#- path`
-//! starts a file, `^^^` marks an expected finding and `$0` is the cursor.
+//! (such as an ARN) and so could never be reported as a duplicate anyway.
+//!
+//! In a fixture, `#- path` starts a file, `^^^ CODE: TEXT` marks an expected finding whose message
+//! contains `TEXT`, and `$0` is the cursor. Any unmarked finding fails the test. Each line of a
+//! state is a resource address, followed by its ARN if it has one. `untaggable` means that it can't
+//! have tags, so no tag can give it an identity either. `aws_thing` and `oracle_thing` are made-up
+//! types.
 
 use gantrycd_checks::{FindingGroup, Problem};
 use gantrycd_support::fixture::{Fixture, check, check_action};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn reported_if_no_instance_has_an_identity() {
+fn comment_is_reported_if_no_instance_of_the_resource_has_an_identity() {
     let text = indoc! {r#"
         #- a/main.tf
         # gantrycd:resource-identity: ignore=true
@@ -42,7 +47,7 @@ fn reported_if_no_instance_has_an_identity() {
 }
 
 #[test]
-fn silent_if_one_stack_needs_the_comment() {
+fn comment_in_a_shared_module_is_not_reported_if_one_stack_needs_it() {
     let stack = |name: &str, arn: &str| {
         formatdoc! {r#"
             #- {name}/main.tf
@@ -61,6 +66,7 @@ fn silent_if_one_stack_needs_the_comment() {
         "#}
     };
     let mark = "  ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unused-ignore\n";
+    // The queue has no ARN in either stack.
     check(&[stack("a", ""), stack("b", ""), module(mark)].concat());
     // Once the queue has an ARN in one of the stacks, the comment has an effect there.
     let arn = "arn=arn:aws:sqs:eu-west-1:111122223333:q";
@@ -68,31 +74,32 @@ fn silent_if_one_stack_needs_the_comment() {
 }
 
 #[test]
-fn silent_if_the_comment_may_have_an_effect() {
+fn comment_that_may_have_an_effect_is_not_reported() {
+    // Each block's name says why its comment isn't reported.
     check(indoc! {r#"
         #- main.tf
         # gantrycd:resource-identity: ignore=true
-        resource "aws_sqs_queue" "used" {}
+        resource "aws_sqs_queue" "has_an_arn" {}
         # gantrycd:resource-identity: ignore=true
         data "aws_sqs_queue" "looks_up" {}
         # gantrycd:resource-identity: ignore=true
-        resource "aws_sqs_queue" "without_a_row" {}
+        resource "aws_sqs_queue" "not_applied_yet" {}
         # gantrycd:resource-identity: ignore=true
-        resource "aws_thing" "will_be_declared" {
+        resource "aws_thing" "gets_an_id_tag" {
           tags = { "gantrycd:resource-identity" = "x" }
         }
         # gantrycd:resource-identity: ignore=true
-        resource "aws_thing" "perhaps" {
+        resource "aws_thing" "has_unknown_tags" {
           tags = var.tags
         }
         # gantrycd:resource-identity: ignore=false
-        resource "aws_thing" "explicitly_not" {}
+        resource "aws_thing" "not_ignored" {}
         #- terraform.tfstate
-        aws_sqs_queue.used arn=arn:aws:sqs:eu-west-1:111122223333:q
+        aws_sqs_queue.has_an_arn arn=arn:aws:sqs:eu-west-1:111122223333:q
         data.aws_sqs_queue.looks_up arn=arn:aws:sqs:eu-west-1:111122223333:r
-        aws_thing.will_be_declared
-        aws_thing.perhaps
-        aws_thing.explicitly_not untaggable
+        aws_thing.gets_an_id_tag
+        aws_thing.has_unknown_tags
+        aws_thing.not_ignored untaggable
     "#});
 }
 
@@ -100,6 +107,7 @@ fn silent_if_the_comment_may_have_an_effect() {
 fn fix_removes_only_the_comment() {
     let state = "\n#- terraform.tfstate\naws_thing.r untaggable\n";
     for (before, after) in [
+        // Line endings, a byte order mark and neighboring comments are kept.
         (
             "# gantrycd:resource$0-identity: ignore=true\r\nresource \"aws_thing\" \"r\" {}\r\n",
             "resource \"aws_thing\" \"r\" {}\r\n",
@@ -123,6 +131,7 @@ fn fix_removes_only_the_comment() {
             "#},
             "resource \"aws_thing\" \"r\" {}\n",
         ),
+        // If the comment contains other text, only our directive is removed.
         (
             indoc! {r#"
                 # tfsec:ignore:x $0gantrycd:resource-identity: ignore=true # shared

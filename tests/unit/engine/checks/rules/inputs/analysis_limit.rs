@@ -1,5 +1,9 @@
-//! Tests for `analysis-limit`, which reports that a stack or workflow is too large to be analyzed
-//! completely. In a fixture, `#- path` starts a file and `^^^` marks an expected finding.
+//! Tests for `analysis-limit`, which reports that a stack or GitHub workflow is too large to be
+//! analyzed completely.
+//!
+//! In a fixture, `#- path` starts a file, and `^^^ CODE: TEXT` marks an expected finding whose
+//! message contains `TEXT`. Any unmarked finding fails the test. The states only serve to make
+//! their directories stacks.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::limits::Limit;
@@ -8,7 +12,7 @@ use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn a_limit_in_an_installed_module_is_reported_at_its_call() {
+fn too_many_instances_in_a_downloaded_module_are_reported_at_its_call() {
     check(indoc! {r#"
         #- main.tf
         module "m" {
@@ -27,17 +31,18 @@ fn a_limit_in_an_installed_module_is_reported_at_its_call() {
 }
 
 #[test]
-fn workflow_that_exceeds_a_limit_is_reported_only_if_it_applies_a_stack() {
+fn oversized_github_workflow_is_reported_only_if_it_runs_terraform_apply() {
     // Each of these exceeds one limit: a script of over 1 MiB, a chain of 20 scripts that call each
     // other, and a command that expands a 4 KiB variable 300 times.
     let large = format!("#- s0.sh\n# {}\n", "x".repeat(1 << 20));
-    let chain = (0..20).map(|at| format!("#- s{at}.sh\n./s{}.sh\n", at + 1));
-    let insertions = format!("echo {}", "${{ env.A }}".repeat(300));
+    let script_chain = (0..20).map(|at| format!("#- s{at}.sh\n./s{}.sh\n", at + 1));
+    let long_command = format!("echo {}", "${{ env.A }}".repeat(300));
     for (command, scripts, limit) in [
         ("./s0.sh", large, Limit::ScriptSize),
-        ("./s0.sh", chain.collect(), Limit::ScriptDepth),
-        (&insertions, String::new(), Limit::WorkflowText),
+        ("./s0.sh", script_chain.collect(), Limit::ScriptDepth),
+        (&long_command, String::new(), Limit::WorkflowText),
     ] {
+        // The finding underlines `on: push`, the first line of the workflow.
         let mark = format!("^^^^^^^^ analysis-limit: {limit}\n");
         for (last_step, mark) in [("terraform apply", &*mark), ("echo", "")] {
             let long_value = "a".repeat(4096);
@@ -88,6 +93,7 @@ fn instance_limit_includes_unchanged_modules_after_an_edit() {
         #- b/main.tf
         {small}"#});
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    // Each step sets the `count` in `b`, and gives the limit that the stack then exceeds.
     for (count, expected) in [(1, None), (30_000, Some(Limit::Instances)), (2, None)] {
         workspace.open_document(&fixture.path("b/main.tf"), Source::new(&module(count)));
         let snapshot = analyzer.update(&mut workspace).0;

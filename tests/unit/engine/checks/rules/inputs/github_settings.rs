@@ -1,6 +1,8 @@
 //! Tests for `github-settings`, which validates the environments and variables that a repository
-//! declares in `.github/settings.hcl` or `.github/settings.yml`. In a fixture, `#- path` starts a
-//! file, `^^^` marks an expected finding and `$0` is the cursor.
+//! declares in `.github/settings.hcl` or `.github/settings.yml`.
+//!
+//! In a fixture, `#- path` starts a file, `^^^ CODE: TEXT` marks an expected finding whose message
+//! contains `TEXT`, and `$0` is the cursor. Any unmarked finding fails the test.
 
 use gantrycd_checks as checks;
 use gantrycd_inputs::settings::Settings;
@@ -30,19 +32,13 @@ fn findings(files: &str) -> Vec<String> {
 /// finding if nothing is marked.
 #[track_caller]
 fn check_items(section: &str, items: &str, message: &str) {
-    // Each string is a file extension, followed by the file's contents.
-    for file in [
-        format!("hcl\n{section} = [{items}]\n"),
-        formatdoc! {"
-            hcl
-            {section} {{
-              items = [{items}]
-            }}
-        "},
-        format!("yml\n{section}: [{items}]\n"),
-        format!("yml\n{section}:\n  items: [{items}]\n"),
+    for (extension, file) in [
+        ("hcl", format!("{section} = [{items}]\n")),
+        ("hcl", format!("{section} {{\n  items = [{items}]\n}}\n")),
+        ("yml", format!("{section}: [{items}]\n")),
+        ("yml", format!("{section}:\n  items: [{items}]\n")),
     ] {
-        let mut fixture = "#- .github/settings.".to_owned();
+        let mut fixture = format!("#- .github/settings.{extension}\n");
         for line in file.split_inclusive('\n') {
             fixture += &line.replace(['«', '»'], "");
             // Turn `«…»` into a line of `^^^` marks.
@@ -57,7 +53,7 @@ fn check_items(section: &str, items: &str, message: &str) {
 }
 
 #[test]
-fn an_invalid_name_is_underlined_at_exactly_that_name() {
+fn invalid_name_is_underlined_in_the_right_list_item() {
     let others = r#"{ name: "a" }, { name: "b" }, { name: "c" }"#;
     let items =
         format!(r#"{others}, {{ name: "d", variables: [{{ name: "«1st»", value: "1st" }}] }}"#);
@@ -98,7 +94,9 @@ fn invalid_variables_are_reported() {
         (r#"{ name: "A", value: 1, «value»: 2 }"#, "`value` is set twice"),
         ("«1»", "must be an object"),
         (&format!(r#"{{ name: "«{}»", value: 1 }}"#, long(301)), "up to 300"),
+        // `é` takes two bytes, so this is one byte too long.
         (&format!(r#"{{ name: "A", value: "«é{}»" }}"#, long(47_999)), "longer than 48,000 bytes"),
+        // A name and a value that are exactly at their limits are valid.
         (&format!(r#"{{ name: "{}", value: "{}" }}"#, long(300), long(48_000)), ""),
     ] {
         check_items("variables", items, message);
@@ -108,7 +106,8 @@ fn invalid_variables_are_reported() {
 #[test]
 #[rustfmt::skip]
 fn invalid_environment_settings_are_reported() {
-    let six = r#"{ user: "a" }, "#.repeat(6);
+    let six_reviewers = r#"{ user: "a" }, "#.repeat(6);
+    // Each case is added to the environment `a`. An empty message means that it is valid.
     for (keys, message) in [
         ("variables: { «prune»: true, items: [] }",
             "`prune` is not allowed here: `github apply` rejects the file. Help: set \
@@ -120,7 +119,9 @@ fn invalid_environment_settings_are_reported() {
         (r#"can_admins_bypass: "«no»""#, "true or false"),
         ("reviewers: [], prevent_self_review: «true»", "without reviewers"),
         (r#"reviewers: [«{ user: "a", team: "b" }»]"#, "either a user or a team"),
-        (&format!(r#"reviewers: [{six}«{{ team: "b" }}»]"#), "at most 6"),
+        (&format!(r#"reviewers: [{six_reviewers}«{{ team: "b" }}»]"#), "at most 6"),
+        // These two close `a` and start a second environment. Names are compared without case,
+        // accents or trailing spaces.
         (r#"}, { name: "«Á »""#, "Environment `Á ` is declared twice"),
         (&format!(r#"}}, {{ name: "«{}»""#, "x".repeat(256)), "1 to 255"),
     ] {
@@ -141,6 +142,9 @@ fn too_many_variables_in_a_repository_or_environment_are_reported() {
 
 #[test]
 fn invalid_sections_and_conflicting_files_are_reported() {
+    // `vendor` isn't a repository, so its file is ignored. `clone` and `probot` are nested
+    // repositories. Their YAML files may contain keys for Probot's Settings app, such as `labels`
+    // and `_extends`.
     check(indoc! {r#"
         #- .github/settings.hcl
         variables = [{ name = "A", value = var.a }]
@@ -172,7 +176,7 @@ fn invalid_sections_and_conflicting_files_are_reported() {
 }
 
 #[test]
-fn large_variables_are_a_warning_except_on_enterprise_server() {
+fn variables_over_the_total_size_limit_are_a_warning_except_on_enterprise_server() {
     let items =
         (1..=6).map(|number| format!("- {{ name: V{number}, value: {} }}\n", "x".repeat(48_000)));
     let items = String::from_iter(items);
@@ -180,10 +184,12 @@ fn large_variables_are_a_warning_except_on_enterprise_server() {
         #- .github/settings.yml
         variables:
         {items}"};
+    // The sixth variable takes the total over the limit.
     let warning = "warning V6: Workflows can't see all of the repository's variables: the \
         variables exceed GitHub's limit of 256 KB in total. Help: move some of the variables to \
         environments.";
     assert_eq!(findings(&file), [warning]);
+    // This cached data says that the repository is on GitHub Enterprise Server.
     let cache =
         r#"{"version": 1, "repository": "a/b", "is_enterprise_server": true, "scopes": []}"#;
     check(&format!("{file}#- .gantrycd/github.json\n{cache}"));
@@ -191,6 +197,8 @@ fn large_variables_are_a_warning_except_on_enterprise_server() {
 
 #[test]
 fn workflow_that_uses_a_pruned_environment_is_reported() {
+    // With `prune`, undeclared environments are deleted. `LIVE` matches regardless of case and the
+    // name in job `b` is unknown, so only `life` is reported.
     let files = indoc! {"
         #- .github/settings.yml
         environments: { prune: true, items: [{ name: live }] }
@@ -255,23 +263,27 @@ fn fixes_remove_a_duplicate_and_escape_a_template() {
 
 #[test]
 #[rustfmt::skip]
-fn multiple_documents_tags_and_missing_values_in_yaml_are_errors() {
+fn unsupported_or_ambiguous_yaml_is_an_error() {
     let policy = "error deployment_branch_policy: `deployment_branch_policy` has no value";
     // Each case is the file and the start of its finding, or "" if the file is valid.
     for (text, expected) in [
+        // Document markers around a single document are fine.
         ("---\nvariables: [{ name: A, value: '!a' }]\n...\n# end", ""),
         ("labels: [é]\nenvironments: []\n---\nvariables: []", "error ---: Multiple YAML documents \
             are not supported"),
         ("variables: []\n--- # end", ""),
         ("environments:\n- name: a\n...\n- name: b", "error ...: Multiple YAML documents are not \
             supported"),
+        // A YAML tag.
         ("variables:\n- name: A\n  value: !secret a", "error !secret a: YAML tags are not supported"),
+        // An explicit null is valid, but a missing value may be an accident.
         ("environments:\n- name: a\n  deployment_branch_policy: ~", ""),
         ("environments:\n- name: a\n  deployment_branch_policy:\n  # branches: [main]", policy),
         ("environments: [{ name: a, deployment_branch_policy }]", policy),
         ("environments: [{ name: a, deployment_branch_policy: &a }]", policy),
     ] {
         let findings = findings(&format!("#- .github/settings.yml\n{text}\n"));
+        // Drop the rest of the message, which says that `github apply` rejects the file.
         let starts = findings.iter().filter_map(|finding| finding.split(": `github").next());
         assert_eq!(String::from_iter(starts), expected, "{text}");
     }

@@ -1,7 +1,9 @@
-//! Tests for `syntax`, which reports syntax errors in Terraform files. In a fixture, `#- path`
-//! starts a file and `^^^` marks an expected finding.
+//! Tests for `syntax`, which reports syntax errors in Terraform files.
+//!
+//! In a fixture, `#- path` starts a file, and `^^^ CODE: TEXT` marks an expected finding whose
+//! message contains `TEXT`. Any unmarked finding fails the test.
 
-use gantrycd_support::fixture::check;
+use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 
 #[test]
@@ -39,6 +41,7 @@ fn unclosed_quotes_brackets_heredocs_and_comments_are_reported() {
 
 #[test]
 fn unclosed_block_is_reported_at_its_brace() {
+    // The block runs into the end of the file, or into the next block.
     for rest in ["", "\nresource \"aws_vpc\" \"next\" {}\n"] {
         check(&formatdoc! {r#"
             #- main.tf
@@ -67,7 +70,7 @@ fn only_the_first_error_in_each_block_is_reported() {
 }
 
 #[test]
-fn error_is_only_a_hint_if_all_callers_require_terraform_0_11() {
+fn legacy_syntax_is_only_a_hint_if_all_callers_require_terraform_0_11() {
     // This module uses syntax that was only valid before Terraform 0.12.
     let old = indoc! {r#"
         #- m/main.tf
@@ -91,15 +94,17 @@ fn error_is_only_a_hint_if_all_callers_require_terraform_0_11() {
         (caller("a", "= 0.11.14"), "hint"),
         (caller("a", "~> 0.11.0"), "hint"),
         (caller("a", "< 0.12"), "hint"),
+        // Nothing calls `m` here, so it could be meant for any stack, and one old stack is enough.
         (
             caller("a", "= 0.11.14").replace("../m", "shop/m/aws"),
             "hint",
         ),
+        // These constraints also allow 0.12 or later.
         (caller("a", ">= 0.11"), "warning"),
         (caller("a", "~> 0.11"), "warning"),
         (caller("a", "= 0.11.14") + &caller("b", "~> 1.0"), "warning"),
     ] {
-        let snapshot = gantrycd_support::fixture::Fixture::new(&(callers.clone() + old)).snapshot();
+        let snapshot = Fixture::new(&(callers.clone() + old)).snapshot();
         let findings = gantrycd_checks::run(&snapshot, &Default::default());
         let severities = Vec::from_iter(findings.iter().map(|it| it.severity.as_str()));
         assert_eq!(severities, [expected], "{callers}");
@@ -118,14 +123,15 @@ fn invalid_json_is_reported() {
 #[test]
 fn binary_file_is_reported_only_once() {
     let text = "#- terraform.tfvars\n\0BINARY\0\u{1}{]\n\u{2}) ${\n\"x\n= =\n";
-    let fixture = gantrycd_support::fixture::Fixture::new(text);
+    let fixture = Fixture::new(text);
     let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
     assert_eq!(findings.len(), 1, "{findings:#?}");
 }
 
 /// These forms of block comment occur in public repositories.
 #[test]
-fn silent_for_commented_out_blocks() {
+fn code_inside_a_block_comment_is_not_reported() {
+    // If this were treated as code, its invalid tag value would be reported.
     let old = indoc! {r#"
         resource "aws_vpc" "old" {
           tags = { "gantrycd:resource-identity-realm" = "a/b" }
@@ -146,7 +152,7 @@ fn silent_for_commented_out_blocks() {
 }
 
 #[test]
-fn silent_for_valid_syntax() {
+fn unusual_but_valid_syntax_is_not_reported() {
     check(indoc! {r#"
         #- main.tf
         locals {

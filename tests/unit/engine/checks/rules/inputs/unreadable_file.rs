@@ -1,5 +1,7 @@
 //! Tests that `unreadable-file` reports the files that a stack needs but that can't be decoded, and
 //! that the findings are updated as files change on disk.
+//!
+//! In a fixture, `#- path` starts a file. The state only serves to make `a` a stack.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_checks::CheckRunner;
@@ -20,20 +22,22 @@ fn findings_are_updated_as_files_become_unreadable_or_readable() {
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Settings::default();
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
-    // Each step writes one file and gives the total number of findings afterwards. Files that start
-    // with `\xff\xfe` are UTF-16, which Terraform can't read.
+    // Terraform can't read UTF-16.
+    let utf16: &[u8] = b"\xff\xfe#\0\n\0";
+    // Each step writes one file and gives the total number of findings afterwards.
     for (file, content, expected) in [
-        ("a/more.tf", &b"\xff\xfe#\0\n\0"[..], 1),
+        ("a/more.tf", utf16, 1),
         // Terraform accepts invalid UTF-8 inside a comment.
         ("a/more.tf", b"# \xe9\n", 0),
         // No stack is known to use this file until the next step lists it in `var_files`.
-        ("a/prod.tfvars", b"\xff\xfe#\0\n\0", 0),
+        ("a/prod.tfvars", utf16, 0),
         (
             "gantrycd.hcl",
             b"stack \"a\" { var_files = [\"prod.tfvars\"] }\n",
             1,
         ),
-        ("a/terraform.tfvars", b"\xff\xfe#\0\n\0", 2),
+        // Terraform loads this file automatically.
+        ("a/terraform.tfvars", utf16, 2),
         ("a/prod.tfvars", b"", 1),
     ] {
         std::fs::write(fixture.path(file), content).unwrap();

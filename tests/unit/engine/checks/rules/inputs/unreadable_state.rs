@@ -1,12 +1,15 @@
 //! Tests for `unreadable-state`, which reports a state file that is corrupt, encrypted or too old,
-//! and for which state is used instead. In a fixture, `#- path` starts a file and `^^^` marks an
-//! expected finding.
+//! and for which state is used instead.
+//!
+//! In a fixture, `#- path` starts a file, and `^^^ CODE: TEXT` marks an expected finding whose
+//! message contains `TEXT`. Any unmarked finding fails the test. A state is either JSON or a
+//! resource address, where `id=x` sets the tag that gives the resource the ID `x`.
 
 use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn reported_at_the_backend_or_at_the_first_file() {
+fn finding_is_at_the_backend_block_or_else_in_the_first_file() {
     check(indoc! {r#"
         #- a/main.tf
         terraform {
@@ -26,7 +29,7 @@ fn reported_at_the_backend_or_at_the_first_file() {
 }
 
 #[test]
-fn reported_at_the_state_file_if_the_stack_has_no_configuration() {
+fn finding_is_in_the_state_file_if_the_stack_has_no_configuration() {
     let fixture = Fixture::new("#- a/terraform.tfstate\n{\"version\": 4,\n");
     let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
     assert_eq!(findings.len(), 1);
@@ -52,6 +55,7 @@ fn last_readable_state_is_used_while_the_file_is_truncated() {
     let (snapshot, _) = analyzer.update(&mut workspace);
     let findings = gantrycd_checks::run(&snapshot, &Default::default());
     let codes: Vec<_> = findings.iter().map(|it| it.code).collect();
+    // The duplicate can only be found with the state from before the truncation.
     assert_eq!(codes, ["duplicate-identity", "unreadable-state"]);
     assert!(
         findings[1]
@@ -60,6 +64,7 @@ fn last_readable_state_is_used_while_the_file_is_truncated() {
         "{}",
         findings[1].message()
     );
+    // Once the file is whole again, only the duplicate remains.
     std::fs::write(&state, whole).unwrap();
     workspace.reload();
     let (snapshot, _) = analyzer.update(&mut workspace);
@@ -68,7 +73,7 @@ fn last_readable_state_is_used_while_the_file_is_truncated() {
 }
 
 #[test]
-fn newer_copy_replaces_an_unreadable_state() {
+fn encrypted_state_is_not_reported_if_a_newer_readable_copy_exists() {
     let encrypted = r#"{"serial": 3, "lineage": "l", "meta": {}, "encrypted_data": "x", "encryption_version": "v0"}"#;
     // The output of `terraform show -json`.
     let shown = r#"{"format_version": "1.0", "values": {"root_module": {"resources": []}}}"#;
@@ -80,13 +85,16 @@ fn newer_copy_replaces_an_unreadable_state() {
     // Each case is the path and contents of a readable state, and the end of the expected message,
     // if any. The cached states are dated far in the future and far in the past.
     for (copy_path, copy, expected) in [
+        // This copy belongs to another directory.
         (
             "b/state.json",
             shown,
             Some("the resources in stack `a` are unknown, so they aren't checked for duplicates."),
         ),
+        // A copy in the stack's directory, or a newer cached state, replaces the encrypted one.
         ("a/state.json", shown, None),
         (".gantrycd/state/a.json", &cached_state(4_000_000_000), None),
+        // An older cached state is used too, but may be out of date.
         (
             ".gantrycd/state/a.json",
             &cached_state(1),
@@ -103,21 +111,19 @@ fn newer_copy_replaces_an_unreadable_state() {
         "});
         let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
         let messages: Vec<_> = findings.iter().map(|it| it.message()).collect();
-        assert_eq!(
-            messages.len(),
-            usize::from(expected.is_some()),
-            "{messages:?}"
-        );
-        assert!(
-            messages
-                .iter()
-                .all(|message| message.ends_with(expected.unwrap()))
-        );
+        match expected {
+            None => assert!(messages.is_empty(), "{messages:?}"),
+            Some(ending) => {
+                assert_eq!(messages.len(), 1, "{messages:?}");
+                assert!(messages[0].ends_with(ending), "{messages:?}");
+            }
+        }
     }
 }
 
 #[test]
-fn empty_states_backups_and_backend_metadata_are_not_reported() {
+fn files_that_only_look_like_state_files_are_not_reported() {
+    // An empty state, a backup, the backend metadata from `terraform init`, and a directory.
     let fixture = Fixture::new(indoc! {r#"
         #- a/main.tf
         locals {}
@@ -135,20 +141,22 @@ fn empty_states_backups_and_backend_metadata_are_not_reported() {
 /// Terraform writes `errored.tfstate` when it can't save the state to the backend.
 #[test]
 fn errored_tfstate_is_used_only_if_it_is_newer_and_has_the_same_lineage() {
+    // Builds a state whose only resource has the ID `id`, which reveals which file was used.
     let state = |lineage: &str, serial: u32, id: &str| {
         format!(
             r#"{{"version": 4, "lineage": "{lineage}", "serial": {serial}, "resources": [{{"mode": "managed", "type": "aws_vpc", "name": "v", "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [{{"attributes": {{"tags": {{"gantrycd:resource-identity": "{id}"}}}}}}]}}]}}"#
         )
     };
+    let regular = state("l", 7, "old");
     // Each case is `errored.tfstate`, the ID in the state that is used, and the number of
     // unreadable states.
     for (errored, expected, unreadable) in [
         (state("l", 8, "new"), "new", 0),
         (state("l", 7, "new"), "old", 0),
         (state("l", 6, "new"), "old", 0),
+        // A file with another lineage is reported as unusable.
         (state("other", 9, "new"), "old", 1),
     ] {
-        let regular = state("l", 7, "old");
         let fixture = Fixture::new(&formatdoc! {"
             #- terraform.tfstate
             {regular}
@@ -157,9 +165,10 @@ fn errored_tfstate_is_used_only_if_it_is_newer_and_has_the_same_lineage() {
         "});
         let snapshot = fixture.snapshot();
         let [stack] = Vec::from_iter(snapshot.stacks.plan_all())[..] else {
-            panic!("one stack");
+            panic!("expected exactly one stack");
         };
-        assert_eq!(&*stack.rows[0].recorded_claim().unwrap().id, expected);
+        let identity_in_state = stack.rows[0].recorded_claim().unwrap();
+        assert_eq!(&*identity_in_state.id, expected);
         assert_eq!(stack.unreadable.len(), unreadable);
     }
 }

@@ -1,5 +1,7 @@
-//! Tests for `workspace-file`, which reports mistakes in the settings file `gantrycd.hcl`. In a
-//! fixture, `#- path` starts a file, `^^^` marks an expected finding and `$0` is the cursor.
+//! Tests for `workspace-file`, which reports mistakes in the settings file `gantrycd.hcl`.
+//!
+//! In a fixture, `#- path` starts a file, `^^^ CODE: TEXT` marks an expected finding whose message
+//! contains `TEXT`, and `$0` is the cursor. Any unmarked finding fails the test.
 
 use gantrycd_support::fixture::{Fixture, check, check_action, check_no_action};
 use indoc::{formatdoc, indoc};
@@ -151,7 +153,7 @@ fn invalid_globs_are_reported() {
 }
 
 #[test]
-fn missing_repeated_and_unmatched_block_labels_are_reported() {
+fn mistakes_in_block_labels_are_reported() {
     check(indoc! {r#"
         #- gantrycd.hcl
         stack "live/acount" {}
@@ -218,6 +220,8 @@ fn variables_that_are_not_constant_are_reported() {
 
 #[test]
 fn syntax_errors_are_reported_once() {
+    // Errors in `gantrycd.hcl` aren't reported again under `syntax`, which covers `main.tf` as
+    // usual.
     check(indoc! {r#"
         #- gantrycd.hcl
         checks {
@@ -243,7 +247,7 @@ fn syntax_errors_are_reported_once() {
 }
 
 #[test]
-fn only_the_file_at_the_root_is_read() {
+fn gantrycd_hcl_in_a_subdirectory_is_ignored() {
     check(indoc! {r#"
         #- sub/gantrycd.hcl
         checks {
@@ -262,6 +266,8 @@ fn only_the_file_at_the_root_is_read() {
 
 #[test]
 fn fix_corrects_a_misspelled_key_value_or_label() {
+    // Checks that the fix named `title` turns `gantrycd.hcl` from `before` into `after`, in a
+    // workspace with the stack `a`.
     let check_fix = |before: &str, title: &str, after: &str| {
         check_action(
             &formatdoc! {r#"
@@ -351,7 +357,7 @@ fn fix_corrects_a_misspelled_key_value_or_label() {
 }
 
 #[test]
-fn no_fix_unless_exactly_one_correction_fits() {
+fn no_fix_is_offered_unless_exactly_one_correction_fits() {
     // The intended key is already set.
     check_no_action(indoc! {r#"
         #- gantrycd.hcl
@@ -360,6 +366,7 @@ fn no_fix_unless_exactly_one_correction_fits() {
           $0sintax = "off"
         }
     "#});
+    // `a` and `b` are equally close to `c`.
     check_no_action(indoc! {r#"
         #- a/main.tf
         resource "a" "b" {}
@@ -368,6 +375,7 @@ fn no_fix_unless_exactly_one_correction_fits() {
         #- gantrycd.hcl
         stack "$0c" {}
     "#});
+    // No check has a similar name.
     check_no_action(indoc! {r#"
         #- gantrycd.hcl
         checks {
@@ -432,7 +440,7 @@ fn no_fix_is_offered_if_it_would_cause_another_mistake() {
 
 #[cfg(unix)]
 #[test]
-fn an_unreadable_file_is_reported() {
+fn gantrycd_hcl_that_is_a_broken_symlink_is_reported() {
     let fixture = Fixture::new("#- main.tf\nlocals {}\n");
     std::os::unix::fs::symlink("missing", fixture.path("gantrycd.hcl")).unwrap();
     let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
@@ -448,6 +456,8 @@ fn an_unreadable_file_is_reported() {
 
 #[test]
 fn stack_blocks_without_an_effect_are_reported() {
+    // `DIR@NAME` is the stack for a Terraform workspace or backend configuration. `a@dev` and
+    // `b@blue` exist. `c` is bound to one HCP Terraform workspace, so it can't have others.
     check(indoc! {r#"
         #- gantrycd.hcl
         stack "a" { workspaces = ["dev"] }
@@ -477,10 +487,13 @@ fn stack_blocks_without_an_effect_are_reported() {
     "#});
 }
 
+/// Directly before `@`, `**` only matches one directory level. Both stacks have a state for the
+/// Terraform workspace `dev`.
 #[test]
-fn double_star_before_a_workspace_name_is_reported_if_it_misses_a_nested_stack() {
-    let note = "^^^^^^^^^^^^^^^^^^ workspace-file: This block doesn't match stack `src/b/c@dev`\n";
-    for (label, mark) in [("src/**@dev", note), ("src/**/*@dev", "")] {
+fn double_star_glob_that_misses_a_nested_stack_is_reported() {
+    let expected_finding =
+        "^^^^^^^^^^^^^^^^^^ workspace-file: This block doesn't match stack `src/b/c@dev`\n";
+    for (label, mark) in [("src/**@dev", expected_finding), ("src/**/*@dev", "")] {
         let stacks = ["a", "b/c"].map(|it| {
             formatdoc! {"
                 #- src/{it}/main.tf

@@ -1,7 +1,11 @@
 //! Tests for `apply-order`, which reports that another stack must be applied first, and for the
-//! resulting *waves*: groups of stacks that can be applied in parallel. A *parent* is an object
-//! that contains others, such as a DNS zone. An object that is in a stack's state but not in its
-//! configuration is about to be destroyed. In the fixtures, `'` stands for `"`.
+//! resulting *waves*: groups of stacks that can be applied in parallel. `"a b | c"` means `a` and
+//! `b` in parallel, followed by `c`.
+//!
+//! An object that is in a stack's state but not in its configuration is about to be destroyed, so
+//! `stack("a", "", ZONE)` destroys the zone. In a fixture, `#- path` starts a file and `'` stands
+//! for `"`. Each line of a state is a resource address followed by its attributes, as in `arn=…` or
+//! `.name=…`.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
@@ -10,36 +14,48 @@ use gantrycd_support::fixture::{Fixture, check, run_without_data_loss};
 use gantrycd_views::report::ApplyOrder;
 use indoc::{formatdoc, indoc};
 
+/// A provider with a known account and region, which makes the ARNs of new objects predictable.
 const AWS: &str = indoc! {"
     provider 'aws' {
       region = 'eu-west-1'
       allowed_account_ids = ['111122223333']
     }
 "};
-/// This and the next two constants are *rows*: resource instances in a state, one per line.
+/// This and the next two constants are lines of a state.
 const ZONE: &str = "aws_route53_zone.x arn=arn:aws:route53:::hostedzone/Z1";
 const RECORD: &str = "aws_route53_record.x .zone_id=Z1";
 const PARAMETER: &str =
     "aws_ssm_parameter.x .name=/old arn=arn:aws:ssm:eu-west-1:111122223333:parameter/old";
-const REMOTE: &str = indoc! {"
+const REMOTE_STATE_OF_A: &str = indoc! {"
     data 'terraform_remote_state' 'a' {
       backend = 'local'
       config = { path = '../a/terraform.tfstate' }
     }
 "};
 
-/// Returns the files of an applied stack with the given configuration, an output `x`, and `rows` in
-/// its state.
-fn stack(name: &str, configuration: &str, rows: &str) -> String {
+/// Returns the files of an applied stack with the given configuration and state. Every stack also
+/// has an applied output `x` for others to read.
+fn stack(name: &str, configuration: &str, state: &str) -> String {
     let text = formatdoc! {"
         #- {name}/main.tf
         {configuration}
         output 'x' {{ value = 1 }}
         #- {name}/terraform.tfstate
         output.x
-        {rows}
+        {state}
     "};
     text.replace('\'', "\"")
+}
+
+/// Takes the result of [`stack`], and replaces its state with a backend that hasn't been fetched.
+fn without_state(name: &str, files: &str) -> String {
+    files.replace(
+        &format!("#- {name}/terraform.tfstate\noutput.x"),
+        indoc! {r#"
+            terraform {
+              backend "s3" {}
+            }"#},
+    )
 }
 
 /// Returns a `removed` block that drops `address` from the state without destroying its object.
@@ -55,7 +71,9 @@ fn forget(address: &str) -> String {
 
 /// Returns the blocks that read the output `name` from stack `a`.
 fn read_output(name: &str) -> String {
-    format!("{REMOTE}output 'y' {{ value = data.terraform_remote_state.a.outputs.{name} }}\n")
+    format!(
+        "{REMOTE_STATE_OF_A}output 'y' {{ value = data.terraform_remote_state.a.outputs.{name} }}\n"
+    )
 }
 
 /// Asserts the findings, written as `STACK: TITLE`, and the apply order, in which `a b | c` means
@@ -64,6 +82,7 @@ fn read_output(name: &str) -> String {
 #[track_caller]
 fn assert_order(stacks: &[String], titles: &[&str], waves: &str) -> String {
     let (text, mut messages) = (stacks.concat(), String::new());
+    // Neither unrelated code (`noisy`) nor the cache may change the result.
     for fixture in [Fixture::new(&text), Fixture::noisy(&text)] {
         for snapshot in [fixture.snapshot(), fixture.cached_snapshot()] {
             let findings = run_without_data_loss(&snapshot, &Default::default());
@@ -86,6 +105,8 @@ fn assert_order(stacks: &[String], titles: &[&str], waves: &str) -> String {
 #[test]
 fn destroying_a_zone_waits_for_stacks_that_remove_their_records() {
     let title = "a: Apply stack `b` first: it still uses this zone";
+    // `b` deletes its record or moves it to another zone. It goes first even though it reads an
+    // output of `a`.
     for b in ["", "resource 'aws_route53_record' 'x' { zone_id = 'Z2' }"] {
         let stacks = [
             stack("a", "", ZONE),
@@ -112,6 +133,7 @@ fn no_order_is_needed_if_the_zone_or_the_record_is_not_destroyed() {
     }
     let b = stack("b", &forget("aws_route53_record.x"), RECORD);
     assert_order(&[stack("a", "", ZONE), b], &[], "a b");
+    // Within one stack, Terraform orders the deletions itself.
     assert_order(&[stack("a", "", &format!("{ZONE}\n{RECORD}"))], &[], "a");
 }
 
@@ -119,13 +141,13 @@ fn no_order_is_needed_if_the_zone_or_the_record_is_not_destroyed() {
 fn destroying_a_subnet_waits_for_the_stack_that_stops_using_it() {
     let id = "subnet-0123456789abcdef0";
     let a = stack("a", "", &format!("aws_subnet.x .id={id}"));
-    let row = format!("aws_instance.x .subnet_id={id}");
+    let state = format!("aws_instance.x .subnet_id={id}");
     let title = "a: Apply stack `b` first: it still uses this subnet";
     for b in [
         "",
         "resource 'aws_instance' 'x' { subnet_id = 'subnet-0fedcba9876543210' }",
     ] {
-        assert_order(&[a.clone(), stack("b", b, &row)], &[title], "b | a");
+        assert_order(&[a.clone(), stack("b", b, &state)], &[title], "b | a");
     }
     // If the subnet is kept and stays in use, the order doesn't matter.
     let a = stack(
@@ -134,16 +156,16 @@ fn destroying_a_subnet_waits_for_the_stack_that_stops_using_it() {
         &format!("aws_subnet.x .id={id}"),
     );
     let b = format!("resource 'aws_instance' 'x' {{ subnet_id = '{id}' }}");
-    assert_order(&[a, stack("b", &b, &row)], &[], "a b");
+    assert_order(&[a, stack("b", &b, &state)], &[], "a b");
 }
 
 #[test]
 fn attachment_that_also_references_its_policy_by_arn_is_reported_once() {
     let arn = "arn:aws:iam::111122223333:policy/p";
-    let row = format!("aws_iam_role_policy_attachment.x .role=r .policy_arn={arn}");
+    let state = format!("aws_iam_role_policy_attachment.x .role=r .policy_arn={arn}");
     let stacks = [
         stack("a", "", &format!("aws_iam_policy.x arn={arn}")),
-        stack("b", "", &row),
+        stack("b", "", &state),
     ];
     assert_order(
         &stacks,
@@ -156,7 +178,7 @@ fn attachment_that_also_references_its_policy_by_arn_is_reported_once() {
 fn authoritative_iam_binding_waits_for_the_stack_that_deletes_a_member() {
     let member =
         "google_project_iam_member.x .project=p .role=roles/viewer .member=group:b@x.example";
-    let list = |members: &str| {
+    let binding = |members: &str| {
         let block = formatdoc! {"
             resource 'google_project_iam_binding' 'x' {{
               project = 'p'
@@ -166,16 +188,23 @@ fn authoritative_iam_binding_waits_for_the_stack_that_deletes_a_member() {
         stack("a", &block, "")
     };
     let title = "a: Apply stack `b` first: it deletes a grant from this list";
+    // `b` goes first whether or not the binding lists its member.
     for members in ["'group:a@x.example'", "'group:b@x.example'"] {
-        assert_order(&[list(members), stack("b", "", member)], &[title], "b | a");
+        assert_order(
+            &[binding(members), stack("b", "", member)],
+            &[title],
+            "b | a",
+        );
     }
     let b = stack("b", &forget("google_project_iam_member.x"), member);
-    assert_order(&[list("'group:b@x.example'"), b], &[], "a b");
+    assert_order(&[binding("'group:b@x.example'"), b], &[], "a b");
 }
 
 #[test]
 fn stack_that_recreates_an_object_waits_until_the_old_stack_has_destroyed_it() {
-    for (block, row, noun) in [
+    // The block has moved from `b` to `a`. The `allow` comment accepts that the object is destroyed
+    // and created again.
+    for (block, state, noun) in [
         (
             "resource 'aws_ssm_parameter' 'x' { name = '/old' }",
             PARAMETER,
@@ -193,19 +222,12 @@ fn stack_that_recreates_an_object_waits_until_the_old_stack_has_destroyed_it() {
                 &format!("{AWS}# gantrycd-ls: allow unfinished-move\n{block}"),
                 "",
             ),
-            stack("b", "", row),
+            stack("b", "", state),
         );
         let title = format!("a: Apply stack `b` first: it destroys the old {noun}");
         assert_order(&[a.clone(), b.clone()], &[&title], "b | a");
         // Without the state of `a`, we can't tell whether its resource is new.
-        let a = a.replace(
-            "#- a/terraform.tfstate\noutput.x",
-            indoc! {r#"
-                terraform {
-                  backend "s3" {}
-                }"#},
-        );
-        assert_order(&[a, b], &[], "a b");
+        assert_order(&[without_state("a", &a), b], &[], "a b");
     }
 }
 
@@ -218,6 +240,7 @@ fn consumer_waits_for_the_stack_that_adds_a_required_output() {
         &[title],
         "a | b",
     );
+    // An existing output, or one wrapped in `try`, orders the stacks but is not reported.
     let optional = read_output("new")
         .replace("= data.", "= try(data.")
         .replace("new }", "new, 1) }");
@@ -254,7 +277,7 @@ fn output_read_in_a_shared_module_is_reported_once() {
     let text = formatdoc! {"
         {a}{b}{c}
         #- m/main.tf
-        {REMOTE}
+        {REMOTE_STATE_OF_A}
         output 'y' {{ value = data.terraform_remote_state.a.outputs.new }}
                                                                    ^^^ information apply-order: stacks `b` and `c` cannot read it before that apply
     "};
@@ -265,13 +288,15 @@ fn output_read_in_a_shared_module_is_reported_once() {
 fn data_source_for_a_new_name_waits_for_the_stack_that_renames_the_object() {
     let secret = "aws_secretsmanager_secret.x .name=/old \
                   arn=arn:aws:secretsmanager:eu-west-1:111122223333:secret:/old-AbCdEf";
-    for (row, noun) in [(PARAMETER, "parameter"), (secret, "secret")] {
-        let (resource_type, _) = row.split_once('.').unwrap();
+    // The owner is named `z` here and below, so that alphabetical order cannot put it first by
+    // accident.
+    for (state, noun) in [(PARAMETER, "parameter"), (secret, "secret")] {
+        let (resource_type, _) = state.split_once('.').unwrap();
         let block = format!("'{resource_type}' 'new' {{ name = '/new' }}");
         let reader = format!("data {}", block.replace("'new'", "'x'"));
         let stacks = [
-            stack("z", &format!("resource {block}"), row),
-            stack("b", &reader, &format!("data.{row}")),
+            stack("z", &format!("resource {block}"), state),
+            stack("b", &reader, &format!("data.{state}")),
         ];
         let title = format!("b: Apply stack `z` first: it adds the {noun} `/new`");
         assert_order(&stacks, &[&title], "z | b");
@@ -281,16 +306,19 @@ fn data_source_for_a_new_name_waits_for_the_stack_that_renames_the_object() {
 #[test]
 fn new_data_source_waits_only_for_a_new_object_in_its_account_and_region() {
     let block = "'aws_ssm_parameter' 'x' { name = '/old' }";
-    let owner = |rows| stack("z", &format!("{AWS}resource {block}"), rows);
+    let owner = |state| stack("z", &format!("{AWS}resource {block}"), state);
     let reader = |provider: &str| stack("b", &format!("{provider}data {block}"), "");
     let title = "b: Apply stack `z` first: it adds the parameter `/old`";
     assert_order(&[owner(""), reader(AWS)], &[title], "z | b");
+    // The parameter exists already.
     assert_order(&[owner(PARAMETER), reader(AWS)], &[], "b z");
+    // The data source looks in another account or region.
     for provider in [&AWS.replace("1111", "9999"), &AWS.replace("west", "north")] {
         assert_order(&[owner(""), reader(provider)], &[], "b z");
     }
     // With an unknown account there is no finding, but it does no harm to apply `z` first.
     assert_order(&[owner(""), reader("")], &[], "z | b");
+    // A data source without instances reads nothing.
     let unused = formatdoc! {"
         {AWS}
         data 'aws_ssm_parameter' 'x' {{
@@ -302,13 +330,13 @@ fn new_data_source_waits_only_for_a_new_object_in_its_account_and_region() {
 
 #[test]
 fn stack_that_stops_reading_a_destroyed_object_goes_first_without_a_finding() {
-    let (a, row) = (stack("a", "", PARAMETER), format!("data.{PARAMETER}"));
+    let (a, state) = (stack("a", "", PARAMETER), format!("data.{PARAMETER}"));
     for b in ["", "data 'aws_ssm_parameter' 'x' { name = '/other' }"] {
-        let b = stack("b", &(read_output("x") + b), &row);
+        let b = stack("b", &(read_output("x") + b), &state);
         assert_order(&[a.clone(), b], &[], "b | a");
     }
     // The need for a new output takes precedence.
-    let b = stack("b", &read_output("new"), &row);
+    let b = stack("b", &read_output("new"), &state);
     let a = stack("a", "output 'new' { value = 1 }", PARAMETER);
     assert_order(
         &[a, b],
@@ -370,32 +398,28 @@ fn new_log_stream_waits_only_for_a_log_group_that_is_certainly_new() {
     let title = "b: Apply stack `z` first: it creates the log group that this resource needs";
     assert_order(&[new.clone(), b.clone()], &[title], "z | b");
 
+    // Without state, the group may exist already. It goes first to be safe, but isn't reported.
+    assert_order(&[without_state("z", &new), b.clone()], &[], "z | b");
+    // The order is irrelevant if the group exists already, or has a different name.
     let applied = stack("z", &log_group("old"), OLD_GROUP);
-    let without_state = new.replace(
-        "#- z/terraform.tfstate\noutput.x",
-        indoc! {r#"
-            terraform {
-              backend "s3" {}
-            }"#},
-    );
-    assert_order(&[without_state, b.clone()], &[], "z | b");
     for z in [applied, stack("z", &log_group("other"), "")] {
         assert_order(&[z, b.clone()], &[], "b z");
     }
 }
 
 #[test]
-fn no_order_is_safe_if_a_log_stream_follows_its_renamed_group() {
-    let row = "aws_cloudwatch_log_stream.x .log_group_name=old";
+fn no_order_is_safe_if_a_log_stream_switches_to_the_new_name_of_its_group() {
+    let state = "aws_cloudwatch_log_stream.x .log_group_name=old";
     let stacks = [
         stack("a", &log_group("new"), OLD_GROUP),
-        stack("b", &log_stream("new"), row),
+        stack("b", &log_stream("new"), state),
     ];
     let titles = [
         "a: No apply order is safe: stack `b` still uses this log group",
         "b: No apply order is safe: stack `a` creates the log group that this resource needs",
     ];
     assert_order(&stacks, &titles, "a b");
+    // Both findings are warnings, on the command line and as an editor shows them.
     let snapshot = Fixture::new(&stacks.concat()).snapshot();
     for finding in run_without_data_loss(&snapshot, &Default::default()) {
         let shown = FileProblems::new(&snapshot, &finding.location.path, [&finding]);
@@ -420,10 +444,12 @@ fn no_order_is_safe_if_a_consumer_switches_to_the_new_arn_of_a_renamed_topic() {
         "b: No apply order is safe: stack `a` creates the topic that this resource needs",
     ];
     let b_first = ["a: Apply stack `b` first: it still uses this topic"];
+    // The ARN is recognized in a known argument, and in any argument of an unknown type.
     for (resource_type, argument) in [
         ("aws_sns_topic_subscription", "topic_arn"),
         ("aws_x", "target"),
     ] {
+        // If `b` switches to an unrelated topic instead, it can simply go first.
         for (name, titles, waves) in [("new", &cycle[..], "a b"), ("other", &b_first, "b | a")] {
             let block =
                 format!(r#"resource "{resource_type}" "x" {{ {argument} = "{arn}:{name}" }}"#);
@@ -438,7 +464,9 @@ fn no_order_is_safe_if_a_consumer_switches_to_the_new_arn_of_a_renamed_topic() {
 }
 
 #[test]
-fn destroyed_parent_is_only_a_note_if_the_other_stack_has_an_empty_state() {
+fn destroyed_log_group_is_only_informational_if_its_consumer_has_an_empty_state() {
+    // `a` destroys the log group that contains the stream of `b`. An empty state suggests that `b`
+    // was torn down, and may never be applied again.
     let empty = r#"{"version": 4, "serial": 3, "lineage": "b", "resources": []}"#;
     let stream = log_stream("old");
     let b = formatdoc! {"
@@ -454,12 +482,13 @@ fn destroyed_parent_is_only_a_note_if_the_other_stack_has_an_empty_state() {
 }
 
 #[test]
-fn an_edit_of_the_other_stack_updates_the_finding() {
+fn finding_is_updated_when_the_upstream_stack_is_edited() {
     let block = "'aws_ssm_parameter' 'x' { name = '/new' }";
     let reader = stack("b", &format!("{AWS}data {block}"), "");
     let fixture = Fixture::new(&(stack("a", AWS, "") + &reader));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
+    // Adding the parameter to `a` makes `b` wait for it, and removing it again clears the finding.
     for (text, count) in [(format!("{AWS}resource {block}\n"), 1), (AWS.to_owned(), 0)] {
         let text = text.replace('\'', "\"");
         workspace.open_document(&fixture.path("a/main.tf"), Source::new(&text));

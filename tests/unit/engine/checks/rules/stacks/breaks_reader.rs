@@ -1,12 +1,15 @@
 //! Tests for `breaks-reader`, which reports that the next apply of stack `a` removes an object or
 //! output that stack `b` still reads. If it's uncertain whether `b` still needs it, or whether a
-//! new object takes its place, the finding is a warning that explains why. In the fixtures, `'`
-//! stands for `"`.
+//! new object takes its place, the finding is a warning that explains why.
+//!
+//! In a fixture, `#- path` starts a file and `'` stands for `"`. Each line of a state is a resource
+//! address followed by its attributes, as in `arn=…` or `.name=…`. `x.y.z` is a value that
+//! gantrycd-ls can't know.
 
 mod objects;
 mod searches;
 
-use Expected::{Error, Information, Quiet, Warning};
+use Expected::{Error, Information, NoFinding, Warning};
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
@@ -23,11 +26,10 @@ const REMOTE_CALL: &str = "module 'm' { source = 'org/m/aws' }";
 const BY_VARIABLE: &str =
     "variable 'env' {}\ndata 'aws_sns_topic' 't' { name = '${var.env}-pages' }";
 
-/// The severity of the most severe conflict, along with part of its message. `Quiet` means that no
-/// conflict is reported.
+/// The severity of the most severe conflict, along with part of its message.
 #[derive(Clone, Copy, Debug)]
 enum Expected {
-    Quiet,
+    NoFinding,
     Information(&'static str),
     Warning(&'static str),
     Error,
@@ -38,15 +40,17 @@ enum Expected {
 fn assert_conflict(text: &str, expected: Expected) {
     let text = text.replace('\'', "\"") + "\n";
     let (severity, reason) = match expected {
-        Quiet => (None, ""),
+        NoFinding => (None, ""),
         Information(reason) => (Some(Severity::Information), reason),
         Warning(reason) => (Some(Severity::Warning), reason),
         Error => (Some(Severity::Error), ""),
     };
+    // Adding unrelated code (`noisy`) must not change the result.
     for fixture in [Fixture::new(&text), Fixture::noisy(&text)] {
         let findings = checks::run(&fixture.snapshot(), &Default::default());
-        let harms = findings.iter().filter(|it| it.conflict.is_some());
-        let worst = harms.max_by_key(|it| (it.severity, it.is_cause()));
+        let conflicts = findings.iter().filter(|it| it.conflict.is_some());
+        // Among equally severe findings, prefer the one in the stack that causes the conflict.
+        let worst = conflicts.max_by_key(|it| (it.severity, it.is_cause()));
         let message = worst.map(|it| it.message()).unwrap_or_default();
         assert_eq!(worst.map(|it| it.severity), severity, "{text}{message}");
         assert!(message.contains(reason), "{text}{message}");
@@ -83,15 +87,16 @@ fn data_source_in_an_unreadable_module_is_a_warning_until_the_call_is_removed() 
             "module 'm' { source = './missing' }",
             Warning("`module.m` couldn't be read"),
         ),
+        // The call has no instances or is gone, so `b` stops reading the topic.
         (
             indoc! {"
                 module 'm' {
                   source = 'org/m/aws'
                   count = 0
                 }"},
-            Quiet,
+            NoFinding,
         ),
-        ("module 'other' { source = 'org/m/aws' }", Quiet),
+        ("module 'other' { source = 'org/m/aws' }", NoFinding),
     ] {
         assert_conflict(
             &topic_stacks("", "module.m.data.aws_sns_topic.t", b),
@@ -115,23 +120,28 @@ fn data_source_is_reported_unless_it_certainly_looks_up_another_object() {
             BY_VARIABLE.to_owned(),
             Warning("the value of `var.env` is unknown"),
         ),
+        // A default that matches the state confirms the name. A different one may be overridden.
         (default("prod"), Error),
         (default("dev"), Warning("the value of `var.env` is unknown")),
+        // A variable file is trusted, and selects another topic.
         (
             formatdoc! {"
                 {BY_VARIABLE}
                 #- b/terraform.tfvars
                 env = 'dev'"},
-            Quiet,
+            NoFinding,
         ),
-        (data("name = '${var.env}-alerts'"), Quiet),
-        (data("name = 'new-${var.env}'"), Quiet),
+        // No value of `var.env` turns these into `prod-pages`.
+        (data("name = '${var.env}-alerts'"), NoFinding),
+        (data("name = 'new-${var.env}'"), NoFinding),
         (
             data("name = lower(x.y.z)"),
             Warning("`data.aws_sns_topic.t.name` is unknown"),
         ),
-        (data("name = var.env\nregion = 'us-east-1'"), Quiet),
-        (data("name = var.env\nfilter {}"), Quiet),
+        // The data source now looks in another region, or searches by filter.
+        (data("name = var.env\nregion = 'us-east-1'"), NoFinding),
+        (data("name = var.env\nfilter {}"), NoFinding),
+        // The configuration has a syntax error, or is encrypted with git-crypt.
         (
             data("name = 'prod-pages'\nx = ("),
             Warning("`b/main.tf` has a syntax error"),
@@ -159,6 +169,7 @@ fn data_source_with_an_unknown_count_is_only_a_warning() {
     let unknown = Warning("the instances of `data.aws_sns_topic.t[0]` are unknown");
     for (variable, expected) in [
         ("", unknown),
+        // The state contains an instance, so this default may be overridden.
         ("default = 0", unknown),
         ("default = 1", Error),
     ] {
@@ -174,7 +185,7 @@ fn consumer_known_only_from_its_state_is_a_warning() {
 }
 
 #[test]
-fn one_certain_consumer_among_uncertain_ones_makes_it_an_error() {
+fn destroyed_topic_is_an_error_if_any_consumer_certainly_reads_it() {
     let uncertain = topic_stacks("", "data.aws_sns_topic.t", BY_VARIABLE);
     let certain = formatdoc! {"
         #- c/main.tf
@@ -201,7 +212,7 @@ fn severity_depends_on_whether_a_new_resource_recreates_the_object() {
     // and an error if it can't.
     for (a, expected) in [
         (by_variable.clone(), unknown),
-        (default("prod"), Quiet),
+        (default("prod"), NoFinding),
         (default("dev"), unknown),
         (
             new("name = x.y.z"),
@@ -234,10 +245,11 @@ fn severity_depends_on_whether_a_new_resource_recreates_the_object() {
 }
 
 #[test]
-fn new_resource_with_the_same_name_expression_satisfies_the_data_source() {
+fn no_finding_if_a_new_topic_and_the_data_source_use_the_same_name_expression() {
     for (name, expected) in [
-        ("'${var.env}-pages'", Quiet),
-        ("'${local.prefix}pages'", Quiet),
+        ("'${var.env}-pages'", NoFinding),
+        // This expands to the same expression.
+        ("'${local.prefix}pages'", NoFinding),
         ("'${var.team}-pages'", Warning("`var.env` is unknown")),
     ] {
         let a = formatdoc! {"
@@ -253,16 +265,20 @@ fn new_resource_with_the_same_name_expression_satisfies_the_data_source() {
 }
 
 #[test]
-fn tainted_resource_with_an_unknown_name_is_assumed_to_keep_it() {
+fn tainted_topic_is_assumed_to_be_recreated_under_the_same_name() {
     let a = "resource 'aws_sns_topic' 't' { name = x.y.z }";
     let text = topic_stacks(a, "data.aws_sns_topic.t", READER);
-    assert_conflict(&text.replacen(TOPIC, &format!("{TOPIC} tainted"), 1), Quiet);
+    assert_conflict(
+        &text.replacen(TOPIC, &format!("{TOPIC} tainted"), 1),
+        NoFinding,
+    );
 }
 
 #[test]
-fn uninstalled_module_may_recreate_only_the_types_already_in_its_state() {
+fn uninstalled_module_is_assumed_to_create_only_resource_types_found_in_its_state() {
     let text = topic_stacks(REMOTE_CALL, "data.aws_sns_topic.t", READER);
-    for (row, expected) in [
+    // If the module already manages a topic, it might also create the destroyed one again.
+    for (state, expected) in [
         (
             "aws_sns_topic.other untaggable",
             Warning("`module.m` is not installed"),
@@ -270,7 +286,7 @@ fn uninstalled_module_may_recreate_only_the_types_already_in_its_state() {
         ("aws_sqs_queue.other untaggable", Error),
     ] {
         assert_conflict(
-            &text.replacen(TOPIC, &format!("{TOPIC}\nmodule.m.{row}"), 1),
+            &text.replacen(TOPIC, &format!("{TOPIC}\nmodule.m.{state}"), 1),
             expected,
         );
     }
@@ -285,8 +301,8 @@ const REMOTE_STATE: &str = indoc! {"
     variable 'on' {}
 "};
 
-/// Returns two stacks, of which `a` removes its output `old` and keeps `kept`. In the configuration
-/// `b`, `OUT` stands for the outputs of `a`.
+/// Returns two stacks, of which `a` removes its output `old` and keeps `kept`. It never had an
+/// output `never`. In the configuration `b`, `OUT` stands for the outputs of `a`.
 fn output_stacks(b: &str) -> String {
     let backend = indoc! {"
         terraform {
@@ -313,6 +329,7 @@ fn removed_output_is_reported_unless_its_reference_is_never_evaluated() {
     );
     for (b, expected) in [
         ("resource 'x' 'y' { a = OUT.old }", Error),
+        // The reference is still found in a block with a syntax error, but is less certain.
         (
             indoc! {"
                 resource 'x' 'y' {
@@ -339,13 +356,14 @@ fn removed_output_is_reported_unless_its_reference_is_never_evaluated() {
                 }"},
             syntax,
         ),
+        // Despite the syntax error, it is clear that these blocks do not require `old`.
         (
             indoc! {"
                 resource 'x' 'y' {
                   a = OUT.kept +
                   # OUT.old
                 }"},
-            Quiet,
+            NoFinding,
         ),
         (
             indoc! {"
@@ -353,15 +371,16 @@ fn removed_output_is_reported_unless_its_reference_is_never_evaluated() {
                 a = try(OUT.old, 1)
                 b = (
                 }"},
-            Quiet,
+            NoFinding,
         ),
         (
             indoc! {"
                 resource 'x' 'y' {
                   a = OUT.never +
                 }"},
-            Quiet,
+            NoFinding,
         ),
+        // The reference is only evaluated for some values of `var.on`, or not at all.
         (
             indoc! {"
                 resource 'x' 'y' {
@@ -376,13 +395,13 @@ fn removed_output_is_reported_unless_its_reference_is_never_evaluated() {
                   count = 0
                   a = OUT.old
                 }"},
-            Quiet,
+            NoFinding,
         ),
         ("locals { a = var.on ? OUT.old : 1 }", unknown),
-        ("locals { a = false ? OUT.old : 1 }", Quiet),
-        ("locals { a = can(OUT.old) ? OUT.old : 1 }", Quiet),
+        ("locals { a = false ? OUT.old : 1 }", NoFinding),
+        ("locals { a = can(OUT.old) ? OUT.old : 1 }", NoFinding),
         ("locals { a = [for it in var.on : OUT.old] }", unknown),
-        ("locals { a = [for it in [] : OUT.old] }", Quiet),
+        ("locals { a = [for it in [] : OUT.old] }", NoFinding),
     ] {
         assert_conflict(&output_stacks(&format!("{REMOTE_STATE}{b}")), expected);
     }
@@ -396,7 +415,7 @@ fn remote_state_with_a_syntax_error_or_unknown_count_is_only_a_warning() {
             "OUT.old",
             Warning("`b/main.tf` has a syntax error"),
         ),
-        ("x = (", "OUT.kept", Quiet),
+        ("x = (", "OUT.kept", NoFinding),
         (
             "count = var.on",
             "data.terraform_remote_state.a[0].outputs.old",
@@ -405,9 +424,10 @@ fn remote_state_with_a_syntax_error_or_unknown_count_is_only_a_warning() {
         (
             "count = 0",
             "data.terraform_remote_state.a[*].outputs.old",
-            Quiet,
+            NoFinding,
         ),
     ] {
+        // Add `argument` to the end of the `terraform_remote_state` block.
         let source = REMOTE_STATE.replace("}\n}", &format!("}}\n  {argument}\n}}"));
         let b = format!("{source}#- b/use.tf\nlocals {{ a = {read} }}");
         assert_conflict(&output_stacks(&b), expected);
@@ -427,25 +447,33 @@ fn partly_known_remote_state_path_is_a_warning_if_it_may_match_the_owner() {
             APPLIED,
             unknown,
         ),
-        ("../${var.on}/terraform.tfstate", "OUT.old", "", Quiet),
-        ("../${var.on}/terraform.tfstate", "OUT.kept", APPLIED, Quiet),
+        // Without state, nothing suggests that `b` has ever read from `a`.
+        ("../${var.on}/terraform.tfstate", "OUT.old", "", NoFinding),
+        // These references don't require the removed output.
+        (
+            "../${var.on}/terraform.tfstate",
+            "OUT.kept",
+            APPLIED,
+            NoFinding,
+        ),
         (
             "../${var.on}/terraform.tfstate",
             "OUT.never",
             APPLIED,
-            Quiet,
+            NoFinding,
         ),
         (
             "../${var.on}/terraform.tfstate",
             "try(OUT.old, 1)",
             APPLIED,
-            Quiet,
+            NoFinding,
         ),
+        // This path can't lead to `a`.
         (
             "../net-${var.on}/terraform.tfstate",
             "OUT.old",
             APPLIED,
-            Quiet,
+            NoFinding,
         ),
     ] {
         let source = REMOTE_STATE.replace("../a/terraform.tfstate", path);
@@ -463,9 +491,9 @@ fn uninstalled_module_is_assumed_to_need_every_output_passed_to_it() {
             Warning("`module.m` is not installed"),
         ),
         ("net = OUT.old", Error),
-        ("net = OUT.kept", Quiet),
-        ("net = OUT\ncount = 0", Quiet),
-        ("depends_on = [data.terraform_remote_state.a]", Quiet),
+        ("net = OUT.kept", NoFinding),
+        ("net = OUT\ncount = 0", NoFinding),
+        ("depends_on = [data.terraform_remote_state.a]", NoFinding),
     ] {
         let b = formatdoc! {"
             {REMOTE_STATE}
@@ -478,7 +506,7 @@ fn uninstalled_module_is_assumed_to_need_every_output_passed_to_it() {
 }
 
 #[test]
-fn an_edit_of_a_possible_reader_updates_the_finding() {
+fn finding_is_updated_when_the_consumer_switches_to_another_output() {
     let source = REMOTE_STATE.replace("../a/", "../${var.on}/");
     let text = output_stacks(&format!("{source}#- b/use.tf\n{APPLIED}\n"));
     let fixture = Fixture::new(&text.replace('\'', "\""));
@@ -495,7 +523,7 @@ fn an_edit_of_a_possible_reader_updates_the_finding() {
 }
 
 #[test]
-fn consumer_with_an_empty_state_is_only_a_note() {
+fn consumer_with_an_empty_state_is_only_informational() {
     let empty =
         "#- b/terraform.tfstate\n{'version': 4, 'serial': 9, 'outputs': {}, 'resources': []}";
     let arn = TOPIC.split_once('=').unwrap().1;
@@ -512,6 +540,8 @@ fn consumer_with_an_empty_state_is_only_a_note() {
             {b}"}
     };
     let output = |name: &str| output_stacks(&format!("{REMOTE_STATE}locals {{ a = OUT.{name} }}"));
+    // Each case is a consumer, and its finding while it has no state file at all. An empty state
+    // suggests instead that the stack was torn down and may never be applied again.
     for (text, if_never_applied) in [
         (output("old"), Error),
         (output("never"), Warning("has no output named")),
@@ -532,33 +562,37 @@ fn consumer_with_an_empty_state_is_only_a_note() {
 fn conflict_with_a_resource_in_an_uninstalled_module_is_a_warning() {
     let policy = "arn:aws:iam::111122223333:policy/p";
     let attachment = format!("aws_iam_role_policy_attachment.x .role=r .policy_arn={policy}");
-    let slot = "aws_s3_bucket_policy.x .bucket=logs";
-    let list = indoc! {"
+    let bucket_policy = "aws_s3_bucket_policy.x .bucket=logs";
+    let zone_with_one_vpc = indoc! {"
         resource 'aws_route53_zone' 'z' {
           vpc { vpc_id = 'vpc-1' }
         }"};
-    let unread = Warning("this assumes that stack `b` still needs it: `module.m` is not installed");
+    let not_installed =
+        Warning("this assumes that stack `b` still needs it: `module.m` is not installed");
     // Each case is the configuration of `a`, the resource in the state of `a`, the resource in the
     // module of `b`, and the expected finding.
-    for (a, a_row, b_row, expected) in [
+    for (a, a_state, b_state, expected) in [
+        // `a` destroys a policy that `b` attaches to a role.
         (
             "",
             &*format!("aws_iam_policy.p arn={policy}"),
             &*attachment,
-            unread,
+            not_installed,
         ),
-        ("", slot, slot, unread),
+        // `a` deletes a bucket policy that `b` also manages.
+        ("", bucket_policy, bucket_policy, not_installed),
+        // The inline `vpc` block in `a` removes the association that `b` added.
         (
-            list,
+            zone_with_one_vpc,
             "aws_route53_zone.z arn=arn:aws:route53:::hostedzone/Z1",
             "aws_route53_zone_association.x .zone_id=Z1 .vpc_id=vpc-2",
-            unread,
+            not_installed,
         ),
         // Both states contain this policy, so the conflict is certain without the module.
         (
             "resource 'aws_s3_bucket_policy' 'x' { bucket = 'logs' }",
-            slot,
-            slot,
+            bucket_policy,
+            bucket_policy,
             Error,
         ),
     ] {
@@ -568,25 +602,25 @@ fn conflict_with_a_resource_in_an_uninstalled_module_is_a_warning() {
                 locals {{}}
                 {a}
                 #- a/terraform.tfstate
-                {a_row}
+                {a_state}
                 #- b/terraform.tfstate
-                module.m.{b_row}
+                module.m.{b_state}
                 #- b/main.tf
                 {b}"}
         };
         assert_conflict(&text(REMOTE_CALL), expected);
         // With `count = 0`, `b` deletes its resource. Only the attachment has to be deleted first.
-        let is_parent = a_row.starts_with("aws_iam_policy");
+        let destroys_attached_policy = a_state.starts_with("aws_iam_policy");
         assert_conflict(
             &text(indoc! {"
                 module 'm' {
                   source = 'org/m/aws'
                   count = 0
                 }"}),
-            if is_parent {
+            if destroys_attached_policy {
                 Information("Apply stack `b` first")
             } else {
-                Quiet
+                NoFinding
             },
         );
     }
