@@ -1,5 +1,8 @@
-//! Loads the workspaces in `tests/data/cases/incidents`, in which one stack is about to break
-//! another, and their harmless `-quiet` lookalikes.
+//! Loads the *incidents* in `tests/data/cases/incidents`: workspaces in which one stack is about to
+//! break another, and their harmless `-quiet` lookalikes.
+//!
+//! An incident is one text file. Each `#- path` line in it starts a file of the workspace, and the
+//! expected results follow a final `#- EXPECT` line.
 
 use std::fs;
 use std::path::PathBuf;
@@ -17,13 +20,14 @@ pub fn list_incidents() -> Vec<String> {
         .unwrap()
         .map(|entry| entry.unwrap().file_name().into_string().unwrap())
         .collect();
+    // Otherwise, a quick run would pass without testing anything.
     assert!(files.iter().any(|file| is_sampled(file)));
     files.sort();
     files
 }
 
-/// Whether this run should test an incident. That is about 1 in 4, or all of them with the slow
-/// tests.
+/// Whether this run should test an incident. A quick run tests about 1 in 4, and a run with
+/// `GANTRYCD_SLOW_TESTS=1` tests all of them.
 pub fn is_sampled(file: &str) -> bool {
     tools::is_sampled(file, 4)
 }

@@ -1,5 +1,6 @@
-//! Calls the organization index client directly instead of through the binary, so that tests can
-//! publish thousands of times in seconds.
+//! Publishes stacks to the organization index, the PostgreSQL database through which repositories
+//! see each other's stacks. This calls the client library instead of running `gantrycd-ls publish`,
+//! so that tests can publish thousands of times in seconds.
 
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -40,6 +41,7 @@ impl IndexClient {
                 time: UNIX_EPOCH + Duration::from_secs(commit),
             },
         };
+        // The callback reports the outcome for each stack, which these tests don't need.
         let published = self.connection.publish(&publisher, stacks, |_, _| {});
         self.runtime.block_on(published).unwrap();
     }
@@ -47,22 +49,26 @@ impl IndexClient {
 
 /// Returns the key under which the index stores the SQS queue with this ID.
 pub fn queue_key(id: &str) -> IndexKey {
-    IndexKey::for_object("aws_sqs_queue", None, id)
+    let realm = None;
+    IndexKey::for_object("aws_sqs_queue", realm, id)
 }
 
-/// Builds a stack that manages an SQS queue for each of `ids`. The state's `serial` is also used as
-/// every queue's line number, which shows which version of the stack a row came from.
+/// Builds a stack that manages an SQS queue for each of `ids`.
+///
+/// The state's `serial` doubles as the line number of every queue, so that a test which reads a
+/// queue back can tell which version of the stack published it.
 pub fn stack_with_queues(
     name: &str,
     serial: u32,
     ids: impl IntoIterator<Item = String>,
 ) -> StackToPublish {
+    let is_lookup = false;
     let rows = ids
         .into_iter()
         .enumerate()
         .map(|(number, id)| RowToPublish {
             key: queue_key(&id),
-            details: RowDetails::plain(false),
+            details: RowDetails::plain(is_lookup),
             object: Some(PublishedObject {
                 id: id.into(),
                 realm: None,

@@ -1,11 +1,17 @@
 //! Generates stacks that approach or exceed each analysis limit, for `tests/it/cli/limits.rs` and
-//! the `growth` benchmark.
+//! the `growth` benchmark. The inputs are listed in [`LARGE_INPUTS`].
 //!
 //! Most inputs feed an expensive expression into a bucket's realm tag, because the analysis has to
-//! evaluate that tag. An input within the limits yields the invalid realm `a/b`, so a
-//! `malformed-realm` finding proves that it was fully evaluated.
+//! evaluate that tag. An input within the limits yields the realm `a/b`, which is invalid because
+//! of the slash, so a `malformed-realm` finding proves that it was fully evaluated.
 
 use indoc::{formatdoc, indoc};
+
+const KIB: usize = 1024;
+const MIB: usize = 1024 * KIB;
+
+/// An HCL expression for a realm that produces no finding, for inputs that are expensive elsewhere.
+const VALID_REALM: &str = r#""fine""#;
 
 /// A list of `(path, contents)` pairs.
 pub type Files = Vec<(String, String)>;
@@ -21,6 +27,7 @@ pub struct LargeInput {
 }
 
 impl LargeInput {
+    /// Generates the whole workspace, including the stacks `a` and `b`.
     pub fn files(&self) -> Files {
         let mut files = vec![file("gantrycd.hcl", "")];
         for stack in ["a", "b"] {
@@ -43,6 +50,7 @@ pub fn repeat(count: usize, text: impl Fn(usize) -> String) -> String {
     (0..count).map(text).collect()
 }
 
+/// Returns a state in which `aws_s3_bucket.b` is the bucket with this name.
 fn state(bucket: &str) -> String {
     let state = serde_json::json!({
         "version": 4, "serial": 1, "lineage": bucket,
@@ -69,21 +77,22 @@ fn bucket(name: &str, arguments: &str, realm: &str) -> String {
 
 /// Adds stack `c` to `files`. It contains a bucket with the given `realm` expression, followed by
 /// `blocks`.
-fn stack(realm: &str, blocks: &str, mut files: Files) -> Files {
+fn stack_c(realm: &str, blocks: &str, mut files: Files) -> Files {
     files.push(file("c/main.tf", bucket("b", "", realm) + blocks));
     files
 }
 
-/// Returns an expression that evaluates to `a/b`, but only once `value` is known. The result is
-/// Base64-encoded so that a check of string literals can't spot it.
+/// Returns an expression that evaluates to `a/b`, but only once `value` is known. The condition is
+/// always true. The result is Base64-encoded (`YS9i` is `a/b`, and `eHh4` is `xxx`), so that a
+/// check of string literals can't spot it.
 fn realm_depending_on(value: &str) -> String {
     format!(r#"base64decode(length({value}) >= 0 ? "YS9i" : "eHh4")"#)
 }
 
-/// Like [`stack`], with `local.text` set to the contents of a file of `bytes` bytes.
-fn with_text(bytes: usize, realm: &str, blocks: &str) -> Files {
+/// Like [`stack_c`], with `local.text` set to the contents of a file of `bytes` bytes.
+fn with_text_file(bytes: usize, realm: &str, blocks: &str) -> Files {
     let blocks = format!("locals {{ text = file(\"text\") }}\n{blocks}");
-    stack(realm, &blocks, vec![file("c/text", "x".repeat(bytes))])
+    stack_c(realm, &blocks, vec![file("c/text", "x".repeat(bytes))])
 }
 
 /// Generates a stack that decodes a data file with `function` to get its realm. `more` is the bulky
@@ -91,7 +100,7 @@ fn with_text(bytes: usize, realm: &str, blocks: &str) -> Files {
 fn data_file(function: &str, more: &str) -> Files {
     let text = format!(r#"{{"r": "a/b", "more": {more}}}"#);
     let realm = format!(r#"{function}(file("data")).r"#);
-    stack(&realm, "", vec![file("c/data", text)])
+    stack_c(&realm, "", vec![file("c/data", text)])
 }
 
 /// Returns a JSON array with `count` objects of about 60 bytes each.
@@ -100,7 +109,8 @@ fn records(count: usize) -> String {
     format!("[{}1]", repeat(count, record))
 }
 
-fn brackets(levels: usize) -> String {
+/// Returns empty lists nested `levels` deep, such as `[[[]]]`.
+fn nested_lists(levels: usize) -> String {
     "[".repeat(levels) + &"]".repeat(levels)
 }
 
@@ -108,12 +118,12 @@ fn brackets(levels: usize) -> String {
 fn fileset(count: usize) -> Files {
     let files = (0..count).map(|it| file(format!("c/files/{it}.txt"), ""));
     let realm = realm_depending_on(r#"fileset(path.module, "files/*.txt")"#);
-    stack(&realm, "", files.collect())
+    stack_c(&realm, "", files.collect())
 }
 
 /// Generates a stack with the locals `l0` through `l{length}`. Each is defined as `link`, with
 /// `NEXT` standing for the following local, and the final one as `last`.
-fn chain(length: usize, link: &str, last: &str, realm: &str) -> Files {
+fn chain_of_locals(length: usize, link: &str, last: &str, realm: &str) -> Files {
     let local = |it| {
         let value = link.replace("NEXT", &format!("local.l{}", it + 1));
         format!("  l{it} = {value}\n")
@@ -123,12 +133,12 @@ fn chain(length: usize, link: &str, last: &str, realm: &str) -> Files {
         {}  l{length} = {last}
         }}
     ", repeat(length, local)};
-    stack(realm, &locals, Vec::new())
+    stack_c(realm, &locals, Vec::new())
 }
 
 /// Generates `levels` nested modules, the innermost of which has a bucket. Each level calls the
 /// next one `calls` times, with `arguments` in every call.
-fn modules(levels: usize, calls: usize, arguments: &str) -> Files {
+fn nested_modules(levels: usize, calls: usize, arguments: &str) -> Files {
     let call = |level: usize| {
         repeat(calls, |it| {
             formatdoc! {r#"
@@ -144,9 +154,9 @@ fn modules(levels: usize, calls: usize, arguments: &str) -> Files {
         .collect();
     files.push(file(
         format!("m{levels}/main.tf"),
-        bucket("b", "", "\"fine\""),
+        bucket("b", "", VALID_REALM),
     ));
-    stack("\"fine\"", &call(1), files)
+    stack_c(VALID_REALM, &call(1), files)
 }
 
 /// Defines an input that is large, but must still be fully evaluated.
@@ -167,11 +177,14 @@ const fn beyond(name: &'static str, limit: &'static str, files: fn() -> Files) -
     }
 }
 
-const INSTANCES: &str = "50,000 instances in one stack";
-const ELEMENTS: &str = "200,000 elements in one value";
-const TEXT: &str = "8 MiB of text in one value";
-const STEPS: &str = "1,000,000 steps in one expression";
+// The limits that several inputs exceed, as worded in the finding.
+const INSTANCE_LIMIT: &str = "50,000 instances in one stack";
+const ELEMENT_LIMIT: &str = "200,000 elements in one value";
+const TEXT_LIMIT: &str = "8 MiB of text in one value";
+const STEP_LIMIT: &str = "1,000,000 steps in one expression";
 
+/// Each entry has a name, the limit that it exceeds (for [`beyond`] only), and a function that
+/// generates stack `c`.
 pub const LARGE_INPUTS: &[LargeInput] = &[
     within("JSON of 1.1 MB", || {
         data_file("jsondecode", &records(19_000))
@@ -181,15 +194,16 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
     }),
     within("fileset of 1,100 files", || fileset(1100)),
     within("chain of 70 locals", || {
-        chain(70, r#"lower(trimspace("${NEXT}"))"#, "\"a/b\"", "local.l0")
+        chain_of_locals(70, r#"lower(trimspace("${NEXT}"))"#, "\"a/b\"", "local.l0")
     }),
     within("sets of 2,000 names", || {
         let names =
             r#"locals { names = [for it in setproduct(range(50), range(40)) : join("-", it)] }"#;
         let realm = realm_depending_on("setsubtract(distinct(local.names), local.names)");
-        stack(&realm, names, Vec::new())
+        stack_c(&realm, names, Vec::new())
     }),
-    within("40 resources that double", || {
+    // Evaluating every reference separately would take 2^40 steps.
+    within("40 resources that each read the next twice", || {
         let link = |it| {
             let next = format!("aws_vpc.v{}.name", it + 1);
             formatdoc! {r#"
@@ -203,40 +217,43 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
               name = "a/b"
             }
         "#};
-        stack("aws_vpc.v0.name", &(repeat(40, link) + last), Vec::new())
+        stack_c("aws_vpc.v0.name", &(repeat(40, link) + last), Vec::new())
     }),
+    // The file is too large to read, but `fileexists` doesn't need its contents.
     within("fileexists of a large file", || {
-        with_text(
-            9 << 20,
+        with_text_file(
+            9 * MIB,
             &realm_depending_on(r#"fileexists("text") ? "a" : "bb""#),
             "",
         )
     }),
-    beyond("2 levels of count = 1000", INSTANCES, || {
-        modules(2, 1, "count = 1000")
+    beyond("2 levels of count = 1000", INSTANCE_LIMIT, || {
+        nested_modules(2, 1, "count = 1000")
     }),
-    beyond("4 levels of count = 100", INSTANCES, || {
-        modules(4, 1, "count = 100")
+    beyond("4 levels of count = 100", INSTANCE_LIMIT, || {
+        nested_modules(4, 1, "count = 100")
     }),
-    beyond("25 levels of count = 2", INSTANCES, || {
-        modules(25, 1, "count = 2")
+    beyond("25 levels of count = 2", INSTANCE_LIMIT, || {
+        nested_modules(25, 1, "count = 2")
     }),
-    beyond("count = 1e12", INSTANCES, || modules(1, 1, "count = 1e12")),
+    beyond("count = 1e12", INSTANCE_LIMIT, || {
+        nested_modules(1, 1, "count = 1e12")
+    }),
     beyond("33 levels of modules", "32 levels of module calls", || {
-        modules(33, 1, "")
+        nested_modules(33, 1, "")
     }),
     beyond(
         "20 levels of 2 calls",
         "10,000 module calls in one stack",
-        || modules(20, 2, ""),
+        || nested_modules(20, 2, ""),
     ),
     beyond(
         "20,000 copies of 512 KB",
         "64 MiB of text from the functions of one stack",
         || {
             let copies = "[for i in range(1000) : [for j in range(20) : base64encode(local.text)]]";
-            with_text(
-                512 << 10,
+            with_text_file(
+                512 * KIB,
                 &realm_depending_on(&format!("{copies}[0][0]")),
                 "",
             )
@@ -245,7 +262,7 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
     beyond(
         "file of 9 MiB",
         "8 MiB in a file that a function reads",
-        || with_text(9 << 20, "local.text", ""),
+        || with_text_file(9 * MIB, "local.text", ""),
     ),
     beyond(
         "fileset of 20,001 files",
@@ -255,90 +272,96 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
     beyond(
         "chain of 600 locals",
         "500 levels of expressions and references",
-        || chain(600, "NEXT", "\"a/b\"", "local.l0"),
+        || chain_of_locals(600, "NEXT", "\"a/b\"", "local.l0"),
     ),
     beyond("value of 200 levels", "150 levels of nesting", || {
-        chain(200, "[NEXT]", "1", "md5(jsonencode(local.l0))")
+        chain_of_locals(200, "[NEXT]", "1", "md5(jsonencode(local.l0))")
     }),
     beyond("YAML of 200 levels", "150 levels of nesting", || {
-        data_file("yamldecode", &brackets(200))
+        data_file("yamldecode", &nested_lists(200))
     }),
     beyond(
         "JSON of 200 levels",
         "127 levels of nesting in `jsondecode`",
-        || data_file("jsondecode", &brackets(200)),
+        || data_file("jsondecode", &nested_lists(200)),
     ),
-    beyond("JSON of 300,000 objects", ELEMENTS, || {
+    beyond("JSON of 300,000 objects", ELEMENT_LIMIT, || {
         data_file(
             "jsondecode",
             &format!("[{}1]", r#"{"":1},"#.repeat(300_000)),
         )
     }),
-    beyond("YAML aliases that double", ELEMENTS, || {
+    // Each of 40 lists contains the previous one twice, as in the "billion laughs" attack.
+    beyond("YAML aliases that double", ELEMENT_LIMIT, || {
         let lists = repeat(40, |it| format!(", &a{} [*a{it}, *a{it}]", it + 1));
         data_file("yamldecode", &format!("[&a0 [1]{lists}]"))
     }),
-    beyond("loop variables that double", ELEMENTS, || {
+    // Each of 40 nested loops doubles the size of `x`.
+    beyond("loop variables that double", ELEMENT_LIMIT, || {
         let nested = (0..40).fold("x".to_owned(), |inner, _| {
             format!("[for x in [[x, x]] : {inner}]")
         });
-        stack(&format!("[for x in [1] : {nested}]"), "", Vec::new())
+        stack_c(&format!("[for x in [1] : {nested}]"), "", Vec::new())
     }),
-    beyond("5,000 defaults of 5,000 texts", ELEMENTS, || {
-        let (texts, objects) = ("1,".repeat(5000), "{},".repeat(5000));
+    // Each of the empty objects receives its own copy of the optional attribute's default.
+    beyond("5,000 defaults of 5,000 strings", ELEMENT_LIMIT, || {
+        let (elements, objects) = ("1,".repeat(5000), "{},".repeat(5000));
         let variable = formatdoc! {r#"
             variable "v" {{
-              type = list(object({{ a = optional(list(string), [{texts}]) }}))
+              type = list(object({{ a = optional(list(string), [{elements}]) }}))
               default = [{objects}]
             }}
         "#};
-        stack("var.v[0].a[0]", &variable, Vec::new())
+        stack_c("var.v[0].a[0]", &variable, Vec::new())
     }),
-    beyond("setproduct of 10^9", ELEMENTS, || {
-        stack(
+    beyond("setproduct of 10^9", ELEMENT_LIMIT, || {
+        stack_c(
             &realm_depending_on("setproduct(range(1000), range(1000), range(1000))"),
             "",
             Vec::new(),
         )
     }),
-    beyond("split of 4 MiB", ELEMENTS, || {
-        with_text(4 << 20, &realm_depending_on(r#"split("", local.text)"#), "")
+    beyond("split of 4 MiB", ELEMENT_LIMIT, || {
+        with_text_file(4 * MIB, &realm_depending_on(r#"split("", local.text)"#), "")
     }),
-    beyond("templates that double", TEXT, || {
-        chain(40, "\"${NEXT}${NEXT}\"", "\"x\"", "local.l0")
+    // Each of 40 locals repeats the next one twice.
+    beyond("templates that double", TEXT_LIMIT, || {
+        chain_of_locals(40, "\"${NEXT}${NEXT}\"", "\"x\"", "local.l0")
     }),
-    beyond("jsonencode of 512 MB", TEXT, || {
-        with_text(
-            512 << 10,
+    beyond("jsonencode of 512 MB", TEXT_LIMIT, || {
+        with_text_file(
+            512 * KIB,
             "md5(jsonencode([for i in range(1000) : local.text]))",
             "",
         )
     }),
-    beyond("replace by a long text", TEXT, || {
-        with_text(64 << 10, r#"replace(local.text, "x", local.text)"#, "")
+    // Every character of the file is replaced with the whole file.
+    beyond("replace with a long string", TEXT_LIMIT, || {
+        with_text_file(64 * KIB, r#"replace(local.text, "x", local.text)"#, "")
     }),
-    beyond("formatlist of 512 MB", STEPS, || {
-        with_text(
-            512 << 10,
+    beyond("formatlist of 512 MB", STEP_LIMIT, || {
+        with_text_file(
+            512 * KIB,
             &realm_depending_on(r#"formatlist("${local.text}%d", range(1000))"#),
             "",
         )
     }),
-    beyond("10^6 ranges", STEPS, || {
+    beyond("10^6 ranges", STEP_LIMIT, || {
         let ranges = "[for i in range(1000) : [for j in range(1000) : range(1000)]]";
-        stack(&realm_depending_on(ranges), "", Vec::new())
+        stack_c(&realm_depending_on(ranges), "", Vec::new())
     }),
-    beyond("10^6 regular expressions", STEPS, || {
+    beyond("10^6 regular expressions", STEP_LIMIT, || {
         let matches =
             r#"[for i in range(1000) : [for j in range(1000) : regexall("\\w{9}${i}-${j}", "x")]]"#;
-        stack(&realm_depending_on(matches), "", Vec::new())
+        stack_c(&realm_depending_on(matches), "", Vec::new())
     }),
+    // No single expression exceeds a limit here, but the 1,000 instances together do.
     beyond(
         "1,000 searches in 4 MiB",
         "2,000,000 steps in one stack",
         || {
             let realm = r#"startswith(local.text, "x") ? "fine" : "other""#;
-            with_text(4 << 20, "\"fine\"", &bucket("many", "count = 1000", realm))
+            with_text_file(4 * MIB, VALID_REALM, &bucket("many", "count = 1000", realm))
         },
     ),
     beyond(
@@ -360,7 +383,7 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
                 }
             "};
             let module = bucket("b", "", "\"r${length(local.d[1])}\"") + locals;
-            stack("\"fine\"", call, vec![file("m/main.tf", module)])
+            stack_c(VALID_REALM, call, vec![file("m/main.tf", module)])
         },
     ),
     beyond(
@@ -376,7 +399,7 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
                   value = [for i in range(1000) : [for j in range(1000) : data.terraform_remote_state.a.outputs.x]]
                 }
             "#};
-            stack("\"fine\"", blocks, Vec::new())
+            stack_c(VALID_REALM, blocks, Vec::new())
         },
     ),
 ];
@@ -390,8 +413,8 @@ pub const SLOW_INPUTS: &[LargeInput] = &[
         || {
             let list = r#"[for i in range(1000) : [for j in range(100) : lower("${i}-${j}")]]"#;
             let realm = format!("\"r${{length({list})}}\"");
-            stack(
-                "\"fine\"",
+            stack_c(
+                VALID_REALM,
                 &bucket("many", "count = 1000", &realm),
                 Vec::new(),
             )
@@ -406,14 +429,14 @@ pub const SLOW_INPUTS: &[LargeInput] = &[
                 "count = 1000",
                 r#"yamldecode(file("data"))[0].name"#,
             );
-            stack("\"fine\"", &many, vec![file("c/data", records(19_000))])
+            stack_c(VALID_REALM, &many, vec![file("c/data", records(19_000))])
         },
     ),
-    beyond("count = 49,000 and 2,000", INSTANCES, || {
+    beyond("count = 49,000 and 2,000", INSTANCE_LIMIT, || {
         let [first, second] = [("x", 49_000), ("y", 2000)].map(|(name, count)| {
             let arguments = format!("count = {count}\n  bucket = \"{name}-${{count.index}}\"");
-            bucket(name, &arguments, "\"fine\"")
+            bucket(name, &arguments, VALID_REALM)
         });
-        stack("\"fine\"", &(first + &second), Vec::new())
+        stack_c(VALID_REALM, &(first + &second), Vec::new())
     }),
 ];

@@ -1,5 +1,6 @@
-//! Exports workspaces from the tests that replay recorded applies, so that the invariants (*laws*)
-//! in `tests/laws` can run on them too. See `tests/data/cases/README.md`.
+//! Lets other tests contribute their workspaces to `tests/laws`, which checks invariants (*laws*)
+//! that must hold for any workspace. The tests that replay recorded applies call [`export`] to do
+//! so. See `tests/data/cases/README.md`.
 
 use std::path::PathBuf;
 use std::{env, fs};
@@ -11,8 +12,8 @@ use crate::example::Example;
 /// Saves `workspace` as the case `replay/{name}` in the directory that `GANTRYCD_LAW_CASES` names.
 /// Does nothing if that variable isn't set.
 ///
-/// `base` is what [`read_files`] returned before the edit, and `plans` maps stack names to their
-/// recorded plans.
+/// `workspace` has been edited, and `base` is what [`read_files`] returned before that edit.
+/// `plans` maps stack names to their recorded Terraform plans.
 pub fn export(name: &str, base: &str, workspace: &Example, plans: Json) {
     let Some(directory) = env::var_os("GANTRYCD_LAW_CASES").map(PathBuf::from) else {
         return;

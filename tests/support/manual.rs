@@ -8,9 +8,10 @@ pub struct CodeBlock<'a> {
     pub code: &'a str,
 }
 
-/// Lists a page's code blocks. A fence only counts at the start of a line, because any other is
-/// part of an example.
+/// Lists a page's code blocks. Only a fence at the start of a line opens or closes a block, so an
+/// example can contain indented fences of its own.
 pub fn code_blocks(page: &str) -> impl Iterator<Item = CodeBlock<'_>> {
+    // The parts alternate between prose and code, and each ends with the next fence.
     let mut parts = page.split_inclusive("\n```");
     std::iter::from_fn(move || {
         let introduction = parts.next()?.strip_suffix("```")?;

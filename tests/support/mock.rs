@@ -1,5 +1,5 @@
-//! Provides small mock servers on the loopback interface, which serve as backends for the real
-//! Terraform and OpenTofu.
+//! Provides small read-only HTTP servers on the loopback interface, which stand in for remote state
+//! backends. Also runs the real Terraform or OpenTofu, and gantrycd-ls, against them.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -41,7 +41,7 @@ impl ReadOnlyServer {
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 let (read, writes) = (read.clone(), writes.clone());
-                thread::spawn(move || answer(&stream, &*read, &writes));
+                thread::spawn(move || handle_request(&stream, &*read, &writes));
             }
         });
         server
@@ -66,11 +66,13 @@ impl StateBucket {
         Self(ReadOnlyServer::start(move |_, path, query| {
             let key = path.strip_prefix("/states")?.trim_start_matches('/');
             if !key.is_empty() {
-                return Some(objects.iter().find(|it| it.0 == key)?.1.clone());
+                let (_, contents) = objects.iter().find(|(name, _)| name == key)?;
+                return Some(contents.clone());
             }
+            // A request without a key lists the bucket.
             let prefix = query.split('&').find_map(|it| it.strip_prefix("prefix="))?;
-            let keys = objects.iter().filter(|it| it.0.starts_with(prefix));
-            let keys = keys.map(|it| format!("<Contents><Key>{}</Key></Contents>", it.0));
+            let keys = objects.iter().filter(|(name, _)| name.starts_with(prefix));
+            let keys = keys.map(|(name, _)| format!("<Contents><Key>{name}</Key></Contents>"));
             let keys = String::from_iter(keys);
             Some(format!("<ListBucketResult>{keys}</ListBucketResult>"))
         }))
@@ -99,12 +101,13 @@ impl StateBucket {
 }
 
 /// Handles one HTTP request. Returns `None` if it is malformed or the connection fails.
-fn answer(
+fn handle_request(
     mut stream: &TcpStream,
     read: &impl Fn(&str, &str, &str) -> Option<String>,
     writes: &Mutex<Vec<String>>,
 ) -> Option<()> {
     let (mut reader, mut head) = (BufReader::new(stream), String::new());
+    // Read up to the blank line that ends the headers.
     while reader.read_line(&mut head).ok()? > "\r\n".len() {}
     let mut words = head.split(' ');
     let (method, target) = (words.next()?, words.next()?);
@@ -123,17 +126,20 @@ fn answer(
         }
         Some(_) if method == "HEAD" => (200, String::new()),
         Some(body) => (200, body),
+        // S3 clients recognize a missing object by this error code.
         None if method == "GET" && path.starts_with("/states/") => {
             (404, "<Error><Code>NoSuchKey</Code></Error>".to_owned())
         }
         None => (404, String::new()),
     };
+    // Respond with 304 Not Modified if the client already has this version.
     let etag = format!("\"{}\"", crc32fast::hash(body.as_bytes()));
     let (status, body) = if head.contains(&etag) && head.contains("if-none-match") {
         (304, "")
     } else {
         (status, &*body)
     };
+    // Clients ignore the reason phrase, `X`. `TFP-API-Version` lets this pass for HCP Terraform.
     let response = format!(
         "HTTP/1.1 {status} X\r\nContent-Type: application/json\r\nTFP-API-Version: 2.6\r\n\
          ETag: {etag}\r\nContent-Length: {}\r\nConnection: close\r\n\r\n{body}",
@@ -145,31 +151,35 @@ fn answer(
 /// Returns a gantrycd-ls command with space-separated `arguments` and only `tool` on its `PATH`. It
 /// can't see the user's credentials, and the tool reads its CLI configuration from `tool.tfrc` in
 /// the workspace.
-pub fn isolated_command(tool: Tool, world: &Example, arguments: &str) -> Command {
+pub fn isolated_command(tool: Tool, example: &Example, arguments: &str) -> Command {
     let mut command = Command::new(paths::binary());
     command
-        .current_dir(world.root())
+        .current_dir(example.root())
         .args(arguments.split(' '))
         .stdin(Stdio::null())
         .env_clear()
         .env("HOME", paths::scratch())
         .env("PATH", tool.search_path())
-        .env("TF_CLI_CONFIG_FILE", world.path("tool.tfrc"))
+        .env("TF_CLI_CONFIG_FILE", example.path("tool.tfrc"))
         .envs([GOOGLE_TOKEN, ("AWS_EC2_METADATA_DISABLED", "true")])
         .env("GANTRYCD_LS_NO_CACHE", "1");
     command
 }
 
-/// Runs `init` in `stack` as a CI pipeline would, selecting the Terraform workspace through
-/// `TF_WORKSPACE`.
-pub fn init(tool: Tool, world: &Example, stack: &str, workspace: &str) {
-    let settings = world.path("tool.tfrc");
+/// Runs `terraform init` or `tofu init` in `stack` as a CI pipeline would, selecting the Terraform
+/// `workspace` through `TF_WORKSPACE`.
+pub fn init(tool: Tool, example: &Example, stack: &str, workspace: &str) {
+    let settings = example.path("tool.tfrc");
     let environment = [
         ("TF_CLI_CONFIG_FILE", settings.to_str().unwrap()),
         ("TF_WORKSPACE", workspace),
         GOOGLE_TOKEN,
     ];
-    tool.run(&world.path(stack), &["init", "-input=false"], &environment);
+    tool.run(
+        &example.path(stack),
+        &["init", "-input=false"],
+        &environment,
+    );
 }
 
 /// Returns a state file with a sensitive output and one `terraform_data` resource, which needs no

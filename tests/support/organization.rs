@@ -20,12 +20,14 @@ pub const DATABASE_TIMEOUTS: [(&str, &str); 2] = [
     ("GANTRYCD_LS_TEST_ANSWER_MS", "3600000"),
 ];
 
-/// A database that contains the index schema, with the users `publisher`, `reader` and `auditor`.
+/// A database that contains the index schema. Its users `publisher`, `reader` and `auditor` each
+/// have the `gantrycd_*` role of the same name.
 pub struct Index {
     pub postgres: Arc<Postgres>,
     pub database: String,
 }
 
+/// Returns a gantrycd-ls command that uses the index at `url`.
 fn command_with_index(url: &str) -> Command {
     let mut command = test_editor::server();
     command
@@ -84,8 +86,8 @@ impl Index {
         self.postgres.sql(&self.database, &statements)
     }
 
-    /// Runs `publish` in `repository`, asserts that it succeeds without warnings, and returns its
-    /// output.
+    /// Runs `gantrycd-ls publish` in `repository`, asserts that it succeeds without warnings, and
+    /// returns its output.
     #[track_caller]
     pub fn publish(&self, repository: &Repository, arguments: &[&str]) -> String {
         let outcome = repository.run(&self.url("publisher"), &[&["publish"], arguments].concat());
@@ -146,11 +148,13 @@ impl Deref for Repository {
 pub const FIRST_COMMIT: u64 = 1_700_000_000;
 
 impl Repository {
-    /// Turns `files` into a repository with no commits, whose remote is `github.com/acme/{name}`.
+    /// Turns the directory `files` into a repository with no commits, whose remote is
+    /// `github.com/acme/{name}`.
     pub fn new(name: &str, files: Example) -> Self {
         let repository = Self(files);
         repository.write(".gitignore", "*.tfstate\n");
         repository.git(&["init", "-q"]);
+        // The index normalizes this SSH URL, including the capital letter, to the name above.
         repository.git(&[
             "remote",
             "add",
@@ -161,17 +165,17 @@ impl Repository {
     }
 
     /// Creates a repository with one committed stack, `live/{name}`. See [`Self::write_state`] for
-    /// the format of `rows`.
-    pub fn with_stack(name: &str, blocks: &str, rows: &[(&str, Value)]) -> Self {
+    /// the format of `entries`.
+    pub fn with_stack(name: &str, blocks: &str, entries: &[(&str, Value)]) -> Self {
         let repository = Self::new(name, Example::empty());
-        repository.write_applied_stack(&format!("live/{name}"), blocks, rows);
+        repository.write_applied_stack(&format!("live/{name}"), blocks, entries);
         repository.commit(FIRST_COMMIT);
         repository
     }
 
     /// Creates the upstream repository by adding the stacks `live/alerts` and `live/sales` to
-    /// `files`. Each manages a topic named after it on lines 7 to 9, and has an output `arn` on
-    /// line 10.
+    /// `files`. Each stack manages an SNS topic, `alerts` or `sales`, on lines 7 to 9 of its
+    /// `main.tf`, and has an output `arn` on line 10.
     pub fn events(files: Example) -> Self {
         let repository = Self::new("events", files);
         for name in ["alerts", "sales"] {
@@ -179,11 +183,11 @@ impl Repository {
                 "{}output \"arn\" {{ value = 1 }}\n",
                 topic("resource", name)
             );
-            let rows = [
+            let entries = [
                 (&*format!("aws_sns_topic.{name}"), topic_attributes(name)),
                 ("output.arn", json!(1)),
             ];
-            repository.write_applied_stack(&format!("live/{name}"), &blocks, &rows);
+            repository.write_applied_stack(&format!("live/{name}"), &blocks, &entries);
         }
         repository.commit(FIRST_COMMIT);
         repository
@@ -203,18 +207,19 @@ impl Repository {
                 output "topic" { value = data.terraform_remote_state.sales.outputs.arn }
             "#},
         ];
-        let rows = [
+        let entries = [
             ("data.aws_sns_topic.sales", topic_attributes("sales")),
             ("data.aws_sns_topic.alerts", topic_attributes("alerts")),
             ("data.terraform_remote_state.sales", json!({})),
         ];
-        Self::with_stack("orders", &blocks.concat(), &rows)
+        Self::with_stack("orders", &blocks.concat(), &entries)
     }
 
     /// Writes a stack's `main.tf` and its state.
-    pub fn write_applied_stack(&self, stack: &str, blocks: &str, rows: &[(&str, Value)]) {
+    pub fn write_applied_stack(&self, stack: &str, blocks: &str, entries: &[(&str, Value)]) {
         self.write_blocks(stack, blocks);
-        self.write_state(stack, stack, 1, rows);
+        let (lineage, serial) = (stack, 1);
+        self.write_state(stack, lineage, serial, entries);
     }
 
     /// Writes a stack's `main.tf`. It begins with an S3 backend, so `blocks` start on line 7.
@@ -222,13 +227,13 @@ impl Repository {
         self.stack(stack).s3_backend(stack).blocks(blocks).write();
     }
 
-    /// Writes a stack's state. Each of `rows` is a resource address with its attributes, or
+    /// Writes a stack's state. Each of `entries` is a resource address with its attributes, or
     /// `output.NAME` with its value.
-    pub fn write_state(&self, stack: &str, lineage: &str, serial: u64, rows: &[(&str, Value)]) {
-        let outputs = rows.iter().filter_map(|(address, value)| {
+    pub fn write_state(&self, stack: &str, lineage: &str, serial: u64, entries: &[(&str, Value)]) {
+        let outputs = entries.iter().filter_map(|(address, value)| {
             Some((address.strip_prefix("output.")?, json!({ "value": value })))
         });
-        let resources = rows
+        let resources = entries
             .iter()
             .filter(|(address, _)| !address.starts_with("output."));
         let state = json!({
@@ -264,6 +269,7 @@ impl Repository {
         clone
     }
 
+    /// Runs a Git command that must succeed, and returns its trimmed output.
     pub fn git(&self, arguments: &[&str]) -> String {
         tools::run(git::command(self.root()).args(arguments))
             .trim()
@@ -280,6 +286,7 @@ impl Repository {
         command
     }
 
+    /// Runs gantrycd-ls with `arguments` against the index at `url`.
     pub fn run(&self, url: &str, arguments: &[&str]) -> Outcome {
         Outcome::new(self.command(url).args(arguments))
     }
@@ -312,6 +319,7 @@ pub fn topic_arn(name: &str) -> String {
     format!("arn:aws:sns:eu-west-1:111122223333:{name}")
 }
 
+/// Returns an SNS topic's attributes as they appear in the state.
 pub fn topic_attributes(name: &str) -> Value {
     json!({ "arn": topic_arn(name), "name": name, "tags": {}, "tags_all": {} })
 }

@@ -1,8 +1,8 @@
-//! Compresses recordings of plans and states by storing each large value only once.
+//! Compresses recordings of real Terraform plans and states, by storing each large value only once.
 //!
-//! A stack's plans are nearly identical, and each one repeats a resource's attributes four times. A
-//! packed recording is a list of values in which `{"@": N}` refers to the earlier value at index
-//! `N`. The last value is the recording itself.
+//! The plans recorded for one stack are nearly identical, and each one repeats a resource's
+//! attributes four times. A packed recording is a list of values in which `{"@": N}` refers to the
+//! earlier value at index `N`. The last value is the top-level one.
 
 use std::collections::HashMap;
 
@@ -16,11 +16,12 @@ use crate::terraform;
 /// Values whose JSON is shorter than this stay inline.
 const MIN_BYTES: usize = 80;
 
-/// Packs `answer` and saves it as the recording `name`. It isn't compared with the previous
-/// recording, because AWS generates different IDs on every run.
-pub fn write_recording(name: &str, answer: &impl Serialize) {
+/// Packs `result` and saves it as the recording `name`. Unlike [`terraform::recorded`], this
+/// doesn't compare it with the previous recording, because AWS generates different IDs on every
+/// run.
+pub fn write_recording(name: &str, result: &impl Serialize) {
     let mut values = Vec::new();
-    let mut whole = json!(answer);
+    let mut whole = json!(result);
     pack(&mut whole, &mut values, &mut HashMap::new());
     values.push(whole);
     terraform::write_recorded(name, &values);
@@ -34,8 +35,8 @@ pub fn read_recording<T: DeserializeOwned>(name: &str) -> T {
     serde_json::from_value(whole).unwrap()
 }
 
-/// Hashes the input given to the real programs. Storing this hash in a recording lets a test detect
-/// when the recording is out of date.
+/// Hashes the input that a recording was made from. Storing this hash in the recording lets a test
+/// detect when the recording is out of date.
 pub fn hash_input(input: &str) -> String {
     let hash = Sha256::digest(input);
     hash[..8].iter().map(|byte| format!("{byte:02x}")).collect()
@@ -55,6 +56,7 @@ fn pack(value: &mut Json, values: &mut Vec<Json>, positions: &mut HashMap<String
     }
 }
 
+/// Reverses [`pack`], replacing each reference in `value` with its entry in `values`.
 fn unpack(value: &mut Json, values: &[Json]) {
     if let Some(position) = value["@"].as_u64() {
         *value = values[position as usize].clone();

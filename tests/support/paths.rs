@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 /// The root of this repository.
 pub fn repository() -> &'static Path {
+    // This crate is in `tests/support`, two levels below the root.
     let support = Path::new(env!("CARGO_MANIFEST_DIR"));
     support.ancestors().nth(2).unwrap()
 }

@@ -8,13 +8,20 @@ use std::process::{Child, Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use indoc::indoc;
+
 use super::tools;
 
-/// A shell script that runs the server, and stops it when a line arrives on standard input or the
-/// input closes. The latter also happens if the test process is killed, so in that case the script
-/// deletes the server's directory too.
-const WATCHDOG: &str =
-    r#""$@" 2>>log & read -r _ || gone=$PWD; kill -QUIT $!; wait; rm -rf "${gone:-none}""#;
+/// A shell script that runs the server command in its arguments, and stops it when a line arrives
+/// on standard input. If the input closes instead, the test process has exited without cleaning up,
+/// so the script deletes the server's directory too.
+const WATCHDOG: &str = indoc! {r#"
+    "$@" 2>>log &
+    read -r _ || abandoned_directory=$PWD
+    kill -QUIT $!
+    wait
+    rm -rf "${abandoned_directory:-none}"
+"#};
 
 /// The users that can log in without a password.
 const TRUSTED_USERS: &str = "postgres,publisher,reader,auditor";
@@ -22,6 +29,7 @@ const TRUSTED_USERS: &str = "postgres,publisher,reader,auditor";
 /// A server that stops on drop, or when the test process exits.
 pub struct Postgres {
     directory: PathBuf,
+    /// The TCP port, or 0 until the server is first started.
     pub port: u16,
     settings: Vec<String>,
     watchdog: Option<Child>,
@@ -72,6 +80,7 @@ impl Postgres {
         self.chown_to_server_user();
         let mut server = self.command("sh");
         server.args(["-c", WATCHDOG, "sh"]).arg(program("postgres"));
+        // `-F` turns off `fsync`, and the empty `-k` turns off Unix sockets.
         server.args([
             "-D",
             "data",
@@ -167,6 +176,7 @@ pub fn psql(url: &str, statements: &str) -> Result<String, String> {
     let mut script = tempfile::NamedTempFile::new().unwrap();
     script.write_all(statements.as_bytes()).unwrap();
     let mut psql = Command::new(program("psql"));
+    // Skip `.psqlrc`, print only unaligned rows, and never prompt for a password.
     psql.args(["-XAtqw", "-v", "ON_ERROR_STOP=1", url, "-f"]);
     let output = psql.arg(script.path()).output().unwrap();
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim_end().to_owned();
@@ -179,6 +189,7 @@ pub fn free_port() -> u16 {
     listener.local_addr().unwrap().port()
 }
 
+/// Returns the path of a PostgreSQL program, such as `initdb`.
 fn program(name: &str) -> PathBuf {
     tools::postgresql().unwrap().join(name)
 }

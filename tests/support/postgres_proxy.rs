@@ -51,8 +51,8 @@ fn relay(
 ) -> io::Result<()> {
     client.set_nodelay(true)?;
     server.set_nodelay(true)?;
-    let (mut answers, mut receiver) = (server.try_clone()?, client.try_clone()?);
-    thread::spawn(move || io::copy(&mut answers, &mut receiver));
+    let (mut from_server, mut to_client) = (server.try_clone()?, client.try_clone()?);
+    thread::spawn(move || io::copy(&mut from_server, &mut to_client));
     // The startup message is the only one without a tag byte.
     server.write_all(&read_with_length(client)?)?;
     let mut pending = Vec::new();
@@ -62,11 +62,12 @@ fn relay(
         pending.extend(tag.into_iter().chain(read_with_length(client)?));
         // `S` (Sync) and `Q` (Query) make the client wait for a response, and `p` is an
         // authentication message. Anything else is buffered until one of those arrives.
-        let is_passed = match &tag {
+        let should_forward = match &tag {
             b"S" | b"Q" => round_trips.fetch_add(1, Ordering::SeqCst) < limit,
-            tag => tag == b"p",
+            b"p" => true,
+            _ => false,
         };
-        if is_passed {
+        if should_forward {
             server.write_all(&std::mem::take(&mut pending))?;
         }
     }

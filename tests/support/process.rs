@@ -4,26 +4,26 @@ use std::fs;
 use std::time::{Duration, UNIX_EPOCH};
 
 /// Returns the resident memory of the process with this ID, in bytes.
-pub fn memory(process: u32) -> u64 {
-    status(process, "VmRSS:")
+pub fn memory(pid: u32) -> u64 {
+    status(pid, "VmRSS:")
 }
 
 /// Returns the peak resident memory of the process with this ID, in bytes.
-pub fn peak_memory(process: u32) -> u64 {
-    status(process, "VmHWM:")
+pub fn peak_memory(pid: u32) -> u64 {
+    status(pid, "VmHWM:")
 }
 
 /// Reads a size from `/proc/PID/status`, and converts it to bytes.
-fn status(process: u32, key: &str) -> u64 {
-    let status = fs::read_to_string(format!("/proc/{process}/status")).unwrap_or_default();
+fn status(pid: u32, key: &str) -> u64 {
+    let status = fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
     let line = status.lines().find_map(|it| it.strip_prefix(key));
     let kilobytes = line.and_then(|it| it.trim().trim_end_matches(" kB").parse().ok());
     kilobytes.unwrap_or(0) * 1024
 }
 
 /// Returns the CPU time used by all threads of the process with this ID.
-pub fn processor_time(process: u32) -> Duration {
-    time_in_stat(&fs::read_to_string(format!("/proc/{process}/stat")).unwrap_or_default())
+pub fn processor_time(pid: u32) -> Duration {
+    time_in_stat(&fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default())
 }
 
 /// Reads a clock that only advances while this thread is running, so that load on the machine

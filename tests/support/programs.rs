@@ -1,5 +1,5 @@
-//! Locates and runs the real programs that tests compare against, at the versions pinned in
-//! `.ci/versions`.
+//! Locates and runs Terraform, OpenTofu and the other real programs that tests compare against, at
+//! the versions pinned in `.ci/versions`.
 //!
 //! `.ci/install-programs` installs them. Programs on the `PATH` are never used, because other
 //! versions produce different results.
@@ -101,8 +101,9 @@ impl Tool {
             .env_clear()
             .env("HOME", paths::scratch())
             .env("TF_IN_AUTOMATION", "1")
-            // Without this, much of a short run goes into garbage collection.
+            // Without this, much of a short run goes into Go's garbage collection.
             .env("GOGC", "800")
+            // Don't check online for a newer version.
             .env("CHECKPOINT_DISABLE", "1");
         command
     }

@@ -18,18 +18,18 @@ impl Random {
         (self.number() % bound as u64) as usize
     }
 
-    pub fn pick<'a>(&mut self, of: &[&'a str]) -> &'a str {
-        of[self.below(of.len())]
+    pub fn pick<'a>(&mut self, items: &[&'a str]) -> &'a str {
+        items[self.below(items.len())]
     }
 
     /// Picks from `(item, weight)` pairs, with a probability proportional to the weight. Returns
     /// `None` if the weights add up to 0.
     pub fn pick_weighted<T: Copy>(&mut self, items: impl Iterator<Item = (T, usize)>) -> Option<T> {
-        let lots = items.flat_map(|(item, weight)| std::iter::repeat_n(item, weight));
-        let lots: Vec<T> = lots.collect();
-        if lots.is_empty() {
+        let repeated = items.flat_map(|(item, weight)| std::iter::repeat_n(item, weight));
+        let repeated: Vec<T> = repeated.collect();
+        if repeated.is_empty() {
             return None;
         }
-        Some(lots[self.below(lots.len())])
+        Some(repeated[self.below(repeated.len())])
     }
 }

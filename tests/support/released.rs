@@ -32,13 +32,13 @@ const RELEASES: [Release; 10] = [
 pub struct Release(pub &'static str);
 
 impl Release {
-    /// Lists the releases to test with some files or directories: those that have or inherit all of
-    /// `paths`, and have their own copy of at least one. The others would only repeat a test.
+    /// Lists the releases that changed at least one of `paths`, since testing any other would only
+    /// repeat an earlier release. Releases from before all of `paths` existed are left out.
     pub fn that_changed(paths: &[&str]) -> Vec<Self> {
         let mut releases = RELEASES.to_vec();
         releases.retain(|release| {
             paths.iter().all(|path| !release.copies(path).is_empty())
-                && paths.iter().any(|path| release.own(path).exists())
+                && paths.iter().any(|path| release.own_copy(path).exists())
         });
         assert!(!releases.is_empty(), "no release has {paths:?}");
         releases
@@ -58,17 +58,18 @@ impl Release {
         self.read(path).parse().unwrap()
     }
 
-    /// Copies this release's version of the directory `path` to the workspace's `.gantrycd`.
+    /// Copies this release's version of the directory `path` to the workspace's `.gantrycd`. Older
+    /// copies are written first, so that newer files replace them.
     pub fn restore_cache(self, path: &str, workspace: &Example) {
         for directory in self.copies(path) {
             Example::copy_of(&directory).copy_to(&workspace.path(".gantrycd"));
         }
     }
 
-    /// Returns the `mixed` workspace with the files that this release cached for it.
+    /// Copies the workspace `tests/released/mixed`, with the files that this release cached for it.
     ///
-    /// Stacks `a` and `b` both manage an S3 bucket, a Pub/Sub topic and a log group. `b` has deleted
-    /// the block of the log group, which sets `skip_destroy`.
+    /// Stacks `a` and `b` both manage an S3 bucket, a Pub/Sub topic and a log group. `b` has
+    /// deleted the block of the log group, which sets `skip_destroy`.
     pub fn mixed_workspace(self) -> Example {
         let workspace = Example::copy_of(&released("mixed"));
         self.restore_cache("stored", &workspace);
@@ -81,29 +82,34 @@ impl Release {
         let [mut old_fields, mut new_fields] = [const { BTreeSet::new() }; 2];
         collect_fields(&self.read_json(path), "", &mut old_fields);
         collect_fields(output, "", &mut new_fields);
+        let mut lost_fields = &old_fields - &new_fields;
         // A finding may lose its fixes, since we only offer one if there is enough evidence.
-        old_fields.retain(|field| !new_fields.contains(field) && !field.contains(".fixes."));
-        assert_eq!(old_fields, BTreeSet::new(), "{self:?} {path}");
+        lost_fields.retain(|field| !field.contains(".fixes."));
+        assert_eq!(lost_fields, BTreeSet::new(), "{self:?} {path}");
     }
 
-    /// Asserts that `report` has the same findings as the one that this release wrote to `path`, and
-    /// all its fields.
+    /// Asserts that `report` has the same findings as the report that this release wrote to `path`,
+    /// and that none of its JSON fields has been lost.
     #[track_caller]
     pub fn assert_same_findings(self, report: &Value, path: &str) {
-        let (new, old) = (findings(report), findings(&self.read_json(path)));
+        let (new, old) = (
+            summarize_findings(report),
+            summarize_findings(&self.read_json(path)),
+        );
         let (lost, added) = (Vec::from_iter(&old - &new), Vec::from_iter(&new - &old));
         assert!(new == old, "{self:?} lost: {lost:#?}, added: {added:#?}");
         self.assert_has_fields(report, path);
     }
 
-    fn own(self, path: &str) -> PathBuf {
+    /// Returns where this release's own copy of `path` would be. It may not exist.
+    fn own_copy(self, path: &str) -> PathBuf {
         released(self.0).join(path)
     }
 
     /// Lists the copies of `path` in this release and earlier ones, from oldest to newest.
     fn copies(self, path: &str) -> Vec<PathBuf> {
         let position = RELEASES.iter().position(|it| *it == self).unwrap();
-        let copies = RELEASES[..=position].iter().map(|it| it.own(path));
+        let copies = RELEASES[..=position].iter().map(|it| it.own_copy(path));
         copies.filter(|copy| copy.exists()).collect()
     }
 }
@@ -113,7 +119,8 @@ pub fn released(path: &str) -> PathBuf {
     paths::repository().join("tests/released").join(path)
 }
 
-/// Writes the stacks of the repository `shop`, `platform` or `types`, and returns the paths of their files.
+/// Writes one of the repositories in `tests/released/organization` (`shop`, `platform` or `types`)
+/// into `workspace`, and returns the paths of its files.
 pub fn write_repository(workspace: &Example, name: &str) -> Vec<PathBuf> {
     let files = fs::read_to_string(released(&format!("organization/{name}.txt"))).unwrap();
     write_files(workspace.root(), &files)
@@ -130,10 +137,11 @@ fn collect_fields(value: &Value, path: &str, fields: &mut BTreeSet<String>) {
     }
 }
 
-/// Summarizes each finding in a report, leaving out the sentences, which may change.
-fn findings(report: &Value) -> BTreeSet<String> {
+/// Summarizes each finding in a report, leaving out its messages, whose wording may change.
+fn summarize_findings(report: &Value) -> BTreeSet<String> {
     let summarize = |finding: &Value| {
         let own = ["severity", "code", "harm", "stack", "address"].map(|key| &finding[key]);
+        // `elsewhere` lists the resources in other repositories that the finding involves.
         let others = finding["elsewhere"].as_array().into_iter().flatten();
         let others = others.map(|other| ["repository", "stack", "address"].map(|key| &other[key]));
         json!([own, Vec::from_iter(others)]).to_string()

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use serde_json::{Value as Json, json};
 
-use super::test_editor::{TestEditor, uri};
+use super::test_editor::{TestEditor, error_code, uri};
 
 /// Renames the symbol at offset `byte` of `file`, which must be ASCII.
 ///
@@ -19,10 +19,9 @@ pub fn rename(root: &Path, file: &str, byte: usize, new_name: &str) -> Result<bo
         "position": { "line": text[..byte].matches('\n').count(), "character": byte - line_start },
         "newName": new_name,
     });
-    let answer = TestEditor::start(root).try_request("textDocument/rename", params);
-    let edit = answer.map_err(|refusal| {
-        // This is the LSP error code `RequestFailed`.
-        assert_eq!(refusal["code"], -32803, "{refusal}");
+    let response = TestEditor::start(root).try_request("textDocument/rename", params);
+    let edit = response.map_err(|refusal| {
+        assert_eq!(refusal["code"], error_code::REQUEST_FAILED, "{refusal}");
         refusal["message"].as_str().unwrap().to_owned()
     })?;
     let changes = edit["changes"].as_object();
@@ -39,15 +38,13 @@ pub fn rename(root: &Path, file: &str, byte: usize, new_name: &str) -> Result<bo
 /// Applies LSP text edits to an ASCII file on disk. They must be sorted by position.
 fn apply(path: &Path, edits: &[Json]) {
     let mut text = fs::read_to_string(path).unwrap();
+    // Go backward, so that an edit doesn't shift the positions of the remaining ones.
     for edit in edits.iter().rev() {
         let [start, end] = ["start", "end"].map(|side| {
             let [line, character] =
                 ["line", "character"].map(|it| edit["range"][side][it].as_u64().unwrap() as usize);
-            text.split_inclusive('\n')
-                .take(line)
-                .map(str::len)
-                .sum::<usize>()
-                + character
+            let line_start: usize = text.split_inclusive('\n').take(line).map(str::len).sum();
+            line_start + character
         });
         text.replace_range(start..end, edit["newText"].as_str().unwrap());
     }

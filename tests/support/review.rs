@@ -1,6 +1,8 @@
-//! Compares a fixture with a base revision as `check --since` (the *gate*) and the language server
-//! do, but without Git. The fixture contains the edited files, and the caller supplies their older
-//! versions.
+//! Runs a *review*, which compares a workspace with a base revision to tell new findings from
+//! preexisting ones. Both `check --since` (the CI *gate*) and the language server do this.
+//!
+//! These helpers need no Git repository: the fixture contains the edited files, and the caller
+//! supplies their older versions.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -17,8 +19,8 @@ use crate::fixture::Fixture;
 /// The files that differ in another revision, with their contents there, keyed by absolute path.
 pub type OlderFiles = BTreeMap<PathBuf, FileVersion>;
 
-/// Returns the findings that `check --since` reports as new, given the base revision of the edited
-/// `files`.
+/// Returns the findings that `check --since` reports as new, where `files` holds the base
+/// revision's version of each edited file.
 pub fn review(fixture: &Fixture, files: &OlderFiles) -> Vec<Finding> {
     review_branch(fixture, files, &OlderFiles::new())
 }
@@ -53,6 +55,7 @@ pub fn review_for_editor(
 ) -> EditorProblems {
     let mut analyzer = Analyzer::default();
     analyzer.update(&mut workspace);
+    // As the language server does, give the analyzer the base revision's files up front.
     let overlay = workspace.build_overlay(older.clone());
     analyzer.set_base(&mut workspace, Some(&overlay));
     let (mut problems, review) = run(workspace, analyzer, older, newer);
@@ -60,8 +63,7 @@ pub fn review_for_editor(
     problems
 }
 
-/// Checks the workspace, and returns its problems on their own along with the comparison against
-/// the base.
+/// Returns the problems that a plain check of the workspace finds, and the review against the base.
 fn run(
     mut workspace: Workspace,
     mut analyzer: Analyzer,
@@ -69,10 +71,11 @@ fn run(
     newer: &OlderFiles,
 ) -> (EditorProblems, Review) {
     let (snapshot, _) = analyzer.update(&mut workspace);
-    let editor = &Settings::default();
+    let settings = &Settings::default();
     let bases = &BaseRevisions::named("origin/main");
-    let mut all = CheckRunner::new(&snapshot, editor);
-    let checked = EditorProblems::new(&snapshot, all.by_file().clone());
+    let mut runner = CheckRunner::new(&snapshot, settings);
+    let problems = EditorProblems::new(&snapshot, runner.by_file().clone());
+    // If the base branch has moved on, review the result of merging with it.
     if !newer.is_empty() {
         let branch = Branch {
             checkout: &snapshot,
@@ -80,17 +83,24 @@ fn run(
             older,
             newer,
         };
-        all.update_for_merge((&mut workspace, &mut analyzer), branch, editor);
+        runner.update_for_merge((&mut workspace, &mut analyzer), branch, settings);
     }
     let reviewer = Reviewer {
         workspace: &mut workspace,
         analyzer: &mut analyzer,
-        editor,
+        editor: settings,
         bases,
-        files: all.snapshot().merge.as_ref().map_or(older, |it| &it.older),
+        // After a merge, the files to compare with are those at the tip of the base branch.
+        files: runner
+            .snapshot()
+            .merge
+            .as_ref()
+            .map_or(older, |it| &it.older),
+        // No file needs a Git filter.
         filtered: &Default::default(),
-        checkout: &checked.findings,
+        checkout: &problems.findings,
     };
-    let review = reviewer.review(&all, None, |_| {});
-    (checked, review)
+    // The callback could adjust each finding's severity.
+    let review = reviewer.review(&runner, None, |_| {});
+    (problems, review)
 }

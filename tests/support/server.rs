@@ -1,4 +1,5 @@
-//! Starts and stops the emulators and other server processes that tests need.
+//! Starts and stops external services that tests need, such as cloud emulators. For the language
+//! server, see `test_editor`.
 
 use std::fs::File;
 use std::process::{Child, Command, Stdio};
@@ -66,8 +67,9 @@ impl Server {
 
 impl Drop for Server {
     fn drop(&mut self) {
+        // If the server has already exited, its log probably explains why the test failed.
         if let Ok(Some(status)) = self.process.try_wait() {
-            println!("a server ended with {status}:\n{}", self.log());
+            println!("the server exited early with {status}:\n{}", self.log());
         }
         _ = self.process.kill();
         _ = self.process.wait();

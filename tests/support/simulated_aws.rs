@@ -20,9 +20,10 @@ const PACKAGES: [&str; 2] = ["grpcio==1.86.1", "msgpack==1.2.4"];
 /// A running provider, which stops on drop.
 pub struct SimulatedAws {
     tool: Tool,
-    server: Child,
-    /// The value of `TF_REATTACH_PROVIDERS`, which makes Terraform use the server.
-    address: String,
+    process: Child,
+    /// The value of `TF_REATTACH_PROVIDERS`, which makes Terraform connect to this process instead
+    /// of installing and starting the real provider.
+    reattach_config: String,
 }
 
 impl SimulatedAws {
@@ -30,7 +31,7 @@ impl SimulatedAws {
     /// `types` is empty.
     pub fn start(tool: Tool, types: &[&str]) -> Self {
         let script = "tests/support/simulated_aws/simulated_aws.py";
-        let mut server = Command::new(install_python())
+        let mut process = Command::new(install_python())
             .arg(paths::repository().join(script))
             .arg("--serve")
             .env("SIMULATED_AWS_TYPES", types.join(" "))
@@ -38,18 +39,19 @@ impl SimulatedAws {
             .stdout(Stdio::piped())
             .spawn()
             .unwrap();
-        let mut lines = BufReader::new(server.stdout.take().unwrap()).lines();
-        let address = lines.next().expect("the simulated AWS starts").unwrap();
+        let mut lines = BufReader::new(process.stdout.take().unwrap()).lines();
+        // The provider prints this as its first line, once it is listening.
+        let reattach_config = lines.next().expect("the provider should start").unwrap();
         Self {
             tool,
-            server,
-            address,
+            process,
+            reattach_config,
         }
     }
 
     /// Runs a Terraform command that must succeed, and returns its output.
     pub fn run(&self, root: &Path, arguments: &[&str]) -> Vec<u8> {
-        let environment = [("TF_REATTACH_PROVIDERS", &*self.address)];
+        let environment = [("TF_REATTACH_PROVIDERS", &*self.reattach_config)];
         self.tool.run(root, arguments, &environment)
     }
 
@@ -70,8 +72,8 @@ impl SimulatedAws {
 
 impl Drop for SimulatedAws {
     fn drop(&mut self) {
-        // `wait` closes the server's standard input, which makes it exit.
-        _ = self.server.wait();
+        // `wait` closes the provider's standard input, which makes it exit.
+        _ = self.process.wait();
     }
 }
 

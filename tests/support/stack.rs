@@ -39,6 +39,7 @@ impl Example {
 }
 
 impl StackBuilder<'_> {
+    /// Appends HCL to `main.tf`.
     pub fn blocks(mut self, text: &str) -> Self {
         self.main += text;
         self
@@ -56,10 +57,12 @@ impl StackBuilder<'_> {
         "})
     }
 
+    /// Adds a backend that stores the state under `key` in the S3 bucket `states`.
     pub fn s3_backend(self, key: &str) -> Self {
         self.backend("s3", &[r#"bucket = "states""#, &format!("key = {key:?}")])
     }
 
+    /// Adds an AWS provider block. Each of `arguments` is one line.
     pub fn aws_provider(self, arguments: &[&str]) -> Self {
         let body = arguments.join("\n  ");
         self.blocks(&formatdoc! {r#"

@@ -16,7 +16,7 @@ pub const SECRET: &str = "not-a-real-secret";
 /// Returns a state that contains the bucket `aws_s3_bucket.b` with this ARN.
 ///
 /// [`SECRET`] appears in an output, in the bucket's other attributes, and in the ARN and tags of a
-/// queue, which are marked as sensitive.
+/// queue, which are marked as sensitive. Its suffix, such as `-2`, shows where a leak came from.
 pub fn bucket(arn: &str, serial: u64) -> Value {
     json!({
         "version": 4, "terraform_version": "1.11.4", "serial": serial, "lineage": format!("of {arn}"),
@@ -34,6 +34,7 @@ pub fn bucket(arn: &str, serial: u64) -> Value {
                         "nested": [{ "key": format!("{SECRET}-4") }],
                     },
                     "sensitive_attributes": [],
+                    // This is the secret in Base64.
                     "private": "bm90LWEtcmVhbC1zZWNyZXQ=",
                 }],
             },
@@ -66,7 +67,9 @@ pub struct StateServer {
 
 #[derive(Default)]
 struct Storage {
+    /// The contents of each state, by URL path.
     states: HashMap<String, Vec<u8>>,
+    /// The lock information of each locked state, by URL path.
     locks: HashMap<String, Vec<u8>>,
     /// Each authorized request, as `METHOD PATH`.
     requests: Vec<String>,
@@ -84,7 +87,7 @@ impl StateServer {
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 let storage = shared_storage.clone();
-                thread::spawn(move || _ = answer(stream, &storage));
+                thread::spawn(move || _ = handle_request(stream, &storage));
             }
         });
         Self { port, storage }
@@ -133,7 +136,7 @@ impl StateServer {
 }
 
 /// Handles one HTTP request. Returns `None` if it is malformed or the connection fails.
-fn answer(stream: TcpStream, storage: &Mutex<Storage>) -> Option<()> {
+fn handle_request(stream: TcpStream, storage: &Mutex<Storage>) -> Option<()> {
     let mut reader = BufReader::new(stream);
     let mut line = String::new();
     reader.read_line(&mut line).ok()?;
@@ -150,7 +153,7 @@ fn answer(stream: TcpStream, storage: &Mutex<Storage>) -> Option<()> {
         match name.to_lowercase().as_str() {
             "content-length" => length = value.parse().ok()?,
             "authorization" => is_authorized = value == AUTHORIZATION,
-            _ => {}
+            _ => {} // No other header matters.
         }
     }
     let mut body = vec![0; length];

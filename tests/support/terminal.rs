@@ -24,6 +24,7 @@ impl Terminal {
         program: &[&str],
     ) -> Self {
         let terminal = Self { socket };
+        // Ignore the user's tmux configuration, and start detached.
         let mut tmux = terminal.tmux(&["-f", "/dev/null", "new-session", "-d"]);
         tmux.args(["-x", "160", "-y", "48"]).args(program);
         tmux.current_dir(directory)
@@ -31,7 +32,7 @@ impl Terminal {
             .env_remove("XDG_CONFIG_HOME")
             .envs(environment.iter().map(|(name, value)| (name, value)));
         let status = tmux.status();
-        assert!(status.is_ok_and(|it| it.success()), "tmux cannot start");
+        assert!(status.is_ok_and(|it| it.success()), "failed to start tmux");
         terminal
     }
 
@@ -52,14 +53,17 @@ impl Terminal {
     /// Waits until the text on the screen satisfies `condition`. On timeout, panics with
     /// `description` and the screen's contents.
     pub fn wait_until(&self, description: &str, condition: impl Fn(&str) -> bool) {
-        let until = Instant::now() + TIMEOUT;
+        let deadline = Instant::now() + TIMEOUT;
         loop {
             let screen = self.tmux(&["capture-pane", "-p"]).output().unwrap().stdout;
             let screen = String::from_utf8_lossy(&screen);
             if condition(&screen) {
                 return;
             }
-            assert!(Instant::now() < until, "not true: {description}\n{screen}");
+            assert!(
+                Instant::now() < deadline,
+                "timed out waiting for: {description}\n{screen}"
+            );
             thread::sleep(Duration::from_millis(20));
         }
     }
@@ -69,6 +73,7 @@ impl Terminal {
         self.wait_until(text, |screen| screen.contains(text));
     }
 
+    /// Returns a tmux command that talks to this terminal's server.
     fn tmux(&self, arguments: &[&str]) -> Command {
         let mut tmux = Command::new("tmux");
         tmux.arg("-S").arg(&self.socket).args(arguments);

@@ -12,19 +12,19 @@ use super::paths;
 use super::programs::Tool;
 use super::tools::are_slow_tests_on;
 
-/// Returns the recording called `name`. With the slow tests on, also calls `ask_terraform` and
-/// asserts that its result still matches.
+/// Returns the recording called `name`. With `GANTRYCD_SLOW_TESTS=1`, also calls `run_terraform`
+/// and asserts that its result still matches.
 ///
 /// Set `GANTRYCD_REGENERATE=1` to record the result again.
-pub fn recorded<T>(name: &str, ask_terraform: impl FnOnce() -> T) -> T
+pub fn recorded<T>(name: &str, run_terraform: impl FnOnce() -> T) -> T
 where
     T: Serialize + DeserializeOwned + PartialEq + Debug,
 {
-    recorded_by(Tool::Terraform, name, ask_terraform)
+    recorded_by(Tool::Terraform, name, run_terraform)
 }
 
 /// Like [`recorded`], but for either Terraform or OpenTofu.
-pub fn recorded_by<T>(tool: Tool, name: &str, ask: impl FnOnce() -> T) -> T
+pub fn recorded_by<T>(tool: Tool, name: &str, run_tool: impl FnOnce() -> T) -> T
 where
     T: Serialize + DeserializeOwned + PartialEq + Debug,
 {
@@ -32,30 +32,30 @@ where
         return read_recorded(name);
     }
     tool.require();
-    confirm_recording(name, ask())
+    confirm_recording(name, run_tool())
 }
 
-/// Asserts that a real program's `answer` matches the recording, after updating the recording if
+/// Asserts that a real program's `result` matches the recording, after updating the recording if
 /// `GANTRYCD_REGENERATE` is set.
-fn confirm_recording<T>(name: &str, answer: T) -> T
+fn confirm_recording<T>(name: &str, result: T) -> T
 where
     T: Serialize + DeserializeOwned + PartialEq + Debug,
 {
     let path = recorded_path(name);
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
-        write_recorded(name, &answer);
+        write_recorded(name, &result);
     }
-    let is_recorded = answer == read_recorded(name);
+    let is_up_to_date = result == read_recorded(name);
     assert!(
-        is_recorded,
+        is_up_to_date,
         "{path:?} is outdated: run the test with GANTRYCD_REGENERATE=1"
     );
-    answer
+    result
 }
 
-/// Saves `answer` as the recording called `name`.
-pub fn write_recorded(name: &str, answer: &impl Serialize) {
-    let text = format_one_entry_per_line(&serde_json::to_value(answer).unwrap());
+/// Saves `result` as the recording called `name`.
+pub fn write_recorded(name: &str, result: &impl Serialize) {
+    let text = format_one_entry_per_line(&serde_json::to_value(result).unwrap());
     std::fs::write(recorded_path(name), text).unwrap();
 }
 
@@ -69,8 +69,8 @@ fn recorded_path(name: &str) -> PathBuf {
 }
 
 /// Formats JSON with one top-level entry per line, which keeps diffs readable.
-fn format_one_entry_per_line(answer: &Json) -> String {
-    let (open, entries, close) = match answer {
+fn format_one_entry_per_line(result: &Json) -> String {
+    let (open, entries, close) = match result {
         Json::Array(items) => (
             "[",
             items.iter().map(Json::to_string).collect::<Vec<_>>(),
@@ -82,7 +82,7 @@ fn format_one_entry_per_line(answer: &Json) -> String {
                 .map(|(key, value)| format!("{}: {value}", Json::from(&**key)));
             ("{", entries.collect(), "}")
         }
-        _ => return format!("{answer}\n"),
+        _ => return format!("{result}\n"),
     };
     format!("{open}\n{}\n{close}\n", entries.join(",\n"))
 }

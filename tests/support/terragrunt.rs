@@ -15,7 +15,8 @@ use super::states::StateServer;
 use super::tools;
 
 /// The shared `root.hcl`, in which `ADDRESS` is a placeholder for the state server's URL. Its
-/// `run_cmd` and hook deliberately print JSON-like noise before and after the state.
+/// `run_cmd` and hook deliberately print JSON-like noise, so that `gantrycd-ls refresh` has to pick
+/// the state out of Terragrunt's output.
 const ROOT: &str = indoc! {r#"
     locals {
       noise = run_cmd("echo", "{\"version\": 4, \"team\": \"shop\"}")
@@ -76,6 +77,7 @@ const APP_UNIT: &str = indoc! {r#"
 pub struct AppliedUnits {
     pub workspace: Example,
     pub server: StateServer,
+    /// An empty directory to use as `HOME`, which keeps the user's settings out.
     home: Example,
 }
 
@@ -89,6 +91,7 @@ impl AppliedUnits {
             home: Example::empty(),
         };
         for (path, text) in [
+            // `root.hcl` reads `STAGE`, so gantrycd-ls needs the value that the applies use.
             ("gantrycd.hcl", "environment = { STAGE = \"live\" }\n"),
             (
                 "root.hcl",
@@ -112,7 +115,7 @@ impl AppliedUnits {
         units
     }
 
-    /// Like [`Self::create`], but also caches the units' state with `refresh --all`.
+    /// Like [`Self::create`], but also caches the units' state with `gantrycd-ls refresh --all`.
     pub fn refreshed() -> Self {
         let units = Self::create();
         tools::run(units.gantrycd_ls("").args(["refresh", "--all"]));

@@ -3,12 +3,13 @@
 //! ```ignore
 //! let mut editor = TestEditor::start(workspace.root());
 //! editor.replace("a/main.tf", "orders", "sales");
-//! assert_eq!(editor.problems("b/main.tf"), ["4 error duplicate-identity"]);
+//! assert_eq!(editor.problems("b/main.tf"), ["4 error duplicate-identity"]); // On line 4.
 //! ```
 //!
 //! Before it returns anything to the test, the editor *settles*: it reports the files that changed
 //! on disk and waits until the server is idle. The server's clock is frozen except during
-//! [`TestEditor::advance`], so a test can also assert that nothing happens.
+//! [`TestEditor::advance`], so a test can also assert that nothing happens. Both rely on
+//! `gantrycd/settle`, a test-only request to which the server responds once it is idle.
 
 mod builder;
 mod connection;
@@ -52,32 +53,37 @@ pub enum Hold {
     /// The debounce delays after a keystroke or a file event. They are normally skipped, but while
     /// held they only end when the test advances the clock.
     Pauses,
-    /// Keeps settling from waiting for state fetches or the organization index, for tests in which
-    /// a mock or tool deliberately doesn't respond.
+    /// State fetches and queries to the organization index. These keep running while held, but the
+    /// editor no longer waits for them, for tests in which a mock deliberately doesn't respond.
     Network,
 }
 
+/// An LSP client with its own server process. Its methods take paths relative to the root.
 pub struct TestEditor {
     pub connection: Connection,
     root: PathBuf,
     options: builder::Options,
     /// The capabilities from the server's response to `initialize`.
     pub server_capabilities: Value,
+    /// The files as they were when changes were last reported to the server.
     disk: DiskScan,
     documents: BTreeMap<String, Document>,
     diagnostics: BTreeMap<String, FileDiagnostics>,
     pulled: PulledReports,
+    /// The parameters of the last `gantrycd/status` notification.
     status: Value,
     /// Notifications and requests from the server that the test hasn't taken yet.
     messages: Vec<Value>,
     /// The server's requests that the test must answer.
-    questions: Vec<Value>,
+    server_requests: Vec<Value>,
     /// The method of each request that the server hasn't answered yet, by request ID.
     unanswered: BTreeMap<i64, String>,
-    answers: BTreeMap<i64, Value>,
+    /// The responses that the test hasn't taken yet, by request ID.
+    responses: BTreeMap<i64, Value>,
+    /// The steps that are currently paused.
     held: BTreeSet<Hold>,
     /// The ID of the pending request sent by [`Self::release_in_background`], if any.
-    open_release: Option<i64>,
+    pending_release: Option<i64>,
 }
 
 impl TestEditor {
@@ -95,13 +101,13 @@ impl TestEditor {
     /// server from handling two changes together.
     pub fn settle(&mut self) {
         self.report_disk_changes();
-        self.run_server(Duration::ZERO);
+        self.run_until_idle(Duration::ZERO);
     }
 
     /// Advances the server's clock, firing the timers that expire and waiting for their work.
     pub fn advance(&mut self, time: Duration) {
         self.settle();
-        self.run_server(time);
+        self.run_until_idle(time);
     }
 
     /// Pauses a step until [`Self::release`] is called.
@@ -122,7 +128,7 @@ impl TestEditor {
     pub fn release_in_background(&mut self, step: Hold) {
         self.settle();
         assert!(self.held.remove(&step), "{step:?} is not held");
-        self.open_release = Some(self.send_settle(Duration::ZERO));
+        self.pending_release = Some(self.send_settle(Duration::ZERO));
     }
 
     /// Polls until a condition is met. This is for events that settling can't wait for: those from
@@ -136,7 +142,8 @@ impl TestEditor {
         });
     }
 
-    fn run_server(&mut self, mut time: Duration) {
+    /// Advances the server's clock by `time`, and handles its messages until it has no work left.
+    fn run_until_idle(&mut self, mut time: Duration) {
         // With a real clock, the server doesn't support `gantrycd/settle`. Benchmarks read the
         // messages themselves.
         if self.options.has_real_clock {
@@ -144,14 +151,14 @@ impl TestEditor {
         }
         // Finish the pending settle request first. With two in flight, one could report that the
         // server is idle while the other is firing a timer.
-        if let Some(id) = self.open_release.take() {
+        if let Some(id) = self.pending_release.take() {
             self.wait_for_answer(id);
         }
         loop {
             let id = self.send_settle(std::mem::take(&mut time));
             let sent_count = self.connection.sent_count();
-            let answer = self.wait_for_answer(id);
-            assert!(answer["error"].is_null(), "{answer}");
+            let response = self.wait_for_answer(id);
+            assert!(response["error"].is_null(), "{response}");
             // If we responded to the server in the meantime, it may have more work to do.
             if self.connection.sent_count() == sent_count {
                 return;
@@ -167,6 +174,8 @@ impl TestEditor {
         self.wait_for_answer(id)["result"][name].as_u64().unwrap()
     }
 
+    /// Asks the server to advance its clock by `time`, and to respond once it is idle apart from
+    /// the held steps. Returns the request ID.
     fn send_settle(&mut self, time: Duration) -> i64 {
         let params = json!({ "milliseconds": time.as_millis() as u64, "held": self.held });
         self.send_request("gantrycd/settle", params)
@@ -225,21 +234,28 @@ impl TestEditor {
     /// answer. See [`EditorBuilder::leave_open`].
     pub fn open_questions(&mut self, method: &str) -> Vec<Value> {
         self.settle();
-        let open = self.questions.iter().filter(|it| it["method"] == method);
-        open.map(|question| question["params"].clone()).collect()
+        let open = self
+            .server_requests
+            .iter()
+            .filter(|it| it["method"] == method);
+        open.map(|request| request["params"].clone()).collect()
     }
 
     /// Answers the server's oldest open request with this method, and returns its parameters.
     #[track_caller]
     pub fn answer_question(&mut self, method: &str, result: Value) -> Value {
         self.settle();
-        let Some(position) = self.questions.iter().position(|it| it["method"] == method) else {
+        let Some(position) = self
+            .server_requests
+            .iter()
+            .position(|it| it["method"] == method)
+        else {
             panic!("no open {method}; messages: {:#?}", self.messages);
         };
-        let mut question = self.questions.remove(position);
-        self.connection.respond(&question["id"], result);
+        let mut request = self.server_requests.remove(position);
+        self.connection.respond(&request["id"], result);
         self.settle();
-        question["params"].take()
+        request["params"].take()
     }
 
     /// Asserts that the server reported no unexpected errors, then shuts it down cleanly.
@@ -273,23 +289,26 @@ impl TestEditor {
         let Some(message) = self.connection.receive(time) else {
             return false;
         };
+        // Only responses have no method.
         let Some(method) = message["method"].as_str() else {
-            self.handle_answer(message);
+            self.handle_response(message);
             return true;
         };
         match method {
             "textDocument/publishDiagnostics" => self.handle_diagnostics(&message["params"]),
             "gantrycd/status" => self.status = message["params"].clone(),
             _ if !message["id"].is_null() => self.handle_request(method, &message),
+            // Other notifications are only stored, for the test to take.
             _ => {}
         }
         self.messages.push(message);
         true
     }
 
+    /// Responds to a request from the server with null, unless the test wants to answer it.
     fn handle_request(&mut self, method: &str, request: &Value) {
-        if self.options.questions.contains(&method) {
-            self.questions.push(request.clone());
+        if self.options.manual_methods.contains(&method) {
+            self.server_requests.push(request.clone());
             return;
         }
         let result = match request["params"]["items"].as_array() {
@@ -299,27 +318,28 @@ impl TestEditor {
         };
         self.connection.respond(&request["id"], result);
         if method == "workspace/diagnostic/refresh" {
-            self.pull(None);
+            self.pull_workspace();
         }
     }
 
-    fn handle_answer(&mut self, answer: Value) {
-        let id = answer["id"].as_i64().unwrap_or_default();
+    fn handle_response(&mut self, response: Value) {
+        let id = response["id"].as_i64().unwrap_or_default();
         assert!(
             self.unanswered.remove(&id).is_some(),
-            "an answer without an open request: {answer}"
+            "a response to an unknown request: {response}"
         );
-        if !self.handle_report(id, &answer) {
-            self.answers.insert(id, answer);
+        if !self.handle_report(id, &response) {
+            self.responses.insert(id, response);
         }
     }
 
     /// Waits for a request's raw JSON-RPC response. Unlike [`Self::answer`], this sends nothing to
     /// the server, so it also works after `exit`.
     pub fn wait_for_answer(&mut self, id: i64) -> Value {
-        self.read_until(TIMEOUT, |editor| editor.answers.contains_key(&id));
-        let answer = self.answers.remove(&id);
-        answer.unwrap_or_else(|| panic!("the server hangs: {:?}", self.unanswered))
+        self.read_until(TIMEOUT, |editor| editor.responses.contains_key(&id));
+        let response = self.responses.remove(&id);
+        response
+            .unwrap_or_else(|| panic!("timed out waiting for a response: {:?}", self.unanswered))
     }
 
     /// Returns the URI of a path relative to the root.
@@ -328,6 +348,7 @@ impl TestEditor {
     }
 }
 
+/// Formats the parameters of a message as `TYPE: TEXT`. LSP numbers the types from 1.
 fn describe_message(params: &Value) -> String {
     let kinds = ["error", "warning", "information", "log"];
     let kind = kinds[params["type"].as_u64().unwrap() as usize - 1];

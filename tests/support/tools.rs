@@ -20,8 +20,8 @@ pub fn require(packages: &[&str]) {
     }
 }
 
-/// Setting this environment variable to `1` runs every test at full size, and checks recordings
-/// against the real tools. `.ci/full` sets it.
+/// Setting this environment variable to `1` makes tests use all their inputs instead of a sample,
+/// and checks recorded output against the real tools. `.ci/full` sets it.
 const SLOW_TESTS: &str = "GANTRYCD_SLOW_TESTS";
 
 pub fn are_slow_tests_on() -> bool {
@@ -40,10 +40,12 @@ pub fn is_sampled(name: &str, count: u32) -> bool {
     are_slow_tests_on() || crc32fast::hash(name.as_bytes()).is_multiple_of(count)
 }
 
+/// Whether the program or file that tests need from a Debian package is available.
 fn is_installed(package: &str) -> bool {
     match package {
         "binutils" => find_program(&["strip"]).is_some(),
         "chromium" => chromium().is_some(),
+        // Editor plugins are detected by loading them.
         "elpa-eglot" => {
             let load = "(progn (require 'package) (package-initialize) (require 'eglot))";
             succeeds("emacs", &["--batch", "--eval", load])
@@ -149,13 +151,16 @@ pub fn run(command: &mut Command) -> String {
 pub fn wait_until(condition: &str, mut is_met: impl FnMut() -> bool) {
     let deadline = Instant::now() + Duration::from_secs(300);
     while !is_met() {
-        assert!(Instant::now() < deadline, "waited until {condition}");
+        assert!(
+            Instant::now() < deadline,
+            "timed out waiting until {condition}"
+        );
         thread::sleep(Duration::from_millis(10));
     }
 }
 
-/// Sleeps until all existing files are old enough to be cached. The cache skips files that changed
-/// in the last two seconds, and a test can't backdate their `ctime`.
+/// Sleeps until all existing files are old enough for gantrycd-ls to cache. It skips files that
+/// changed in the last two seconds, and a test can't backdate their `ctime`.
 pub fn wait_until_cacheable() {
     thread::sleep(Duration::from_millis(2100));
 }

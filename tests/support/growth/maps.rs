@@ -1,5 +1,8 @@
-//! Generates workspaces that use one map with `n` entries in various ways. The number of evaluation
-//! steps must grow at most linearly with `n`.
+//! Generates workspaces that use a map with `n` entries in various ways. `tests/it/cli/growth.rs`
+//! asserts that the number of evaluation steps grows at most linearly with `n`.
+//!
+//! Most of them pass the map to a module as `var.rules` (see [`with_rules`]), where a security
+//! group rule iterates over it (see [`rule_block`]).
 
 use indoc::{formatdoc, indoc};
 
@@ -7,53 +10,60 @@ use super::changes::with_one_reader;
 use super::large_inputs::{Files, file, repeat};
 use super::shapes::{GrowingShape, Usage, shape};
 
+/// Measures only `check --since`, which compares the files with a base revision.
 const SINCE: &[Usage] = &[Usage::Since];
 /// The one finding that every workspace from [`with_rules`] produces, whatever its size.
-const ONE_BROKEN_READER: (&str, fn(usize) -> usize) = ("breaks-reader", |_| 1);
+const ONE_FINDING: (&str, fn(usize) -> usize) = ("breaks-reader", |_| 1);
 
 /// Each entry lists a name, the commands to measure, the expected finding code with its count for
 /// size `n`, and a function that generates the files.
 pub const MAPS: &[GrowingShape] = &[
+    shape("a map as the input of a module", SINCE, ONE_FINDING, |n| {
+        with_rules(n, &rule_block("var.rules", "each.value"))
+    }),
+    shape("a merged map", SINCE, ONE_FINDING, |n| {
+        with_rules(n, &rule_block("merge(var.rules, {})", "each.value"))
+    }),
+    shape("a map from a loop", SINCE, ONE_FINDING, |n| {
+        with_rules(
+            n,
+            &rule_block("{ for k, v in var.rules : k => v }", "each.value"),
+        )
+    }),
+    shape("a lookup for each key", SINCE, ONE_FINDING, |n| {
+        with_rules(
+            n,
+            &rule_block("toset(keys(var.rules))", "lookup(var.rules, each.key)"),
+        )
+    }),
     shape(
-        "a map as the input of a module",
+        "a lookup by the index of each key",
         SINCE,
-        ONE_BROKEN_READER,
-        |n| with_rules(n, &rule("var.rules", "each.value")),
+        ONE_FINDING,
+        |n| {
+            with_rules(
+                n,
+                &rule_block(
+                    "var.rules",
+                    "values(var.rules)[index(sort(keys(var.rules)), each.key)]",
+                ),
+            )
+        },
     ),
-    shape("a merged map", SINCE, ONE_BROKEN_READER, |n| {
-        with_rules(n, &rule("merge(var.rules, {})", "each.value"))
-    }),
-    shape("a map from a loop", SINCE, ONE_BROKEN_READER, |n| {
-        with_rules(n, &rule("{ for k, v in var.rules : k => v }", "each.value"))
-    }),
-    shape("a lookup for each key", SINCE, ONE_BROKEN_READER, |n| {
+    shape("a map filtered with contains", SINCE, ONE_FINDING, |n| {
         with_rules(
             n,
-            &rule("toset(keys(var.rules))", "lookup(var.rules, each.key)"),
-        )
-    }),
-    shape("the position of each key", SINCE, ONE_BROKEN_READER, |n| {
-        with_rules(
-            n,
-            &rule(
-                "var.rules",
-                "values(var.rules)[index(sort(keys(var.rules)), each.key)]",
-            ),
-        )
-    }),
-    shape("a search among the keys", SINCE, ONE_BROKEN_READER, |n| {
-        with_rules(
-            n,
-            &rule(
+            &rule_block(
                 "{ for k, v in var.rules : k => v if contains(keys(var.rules), k) }",
                 "each.value",
             ),
         )
     }),
+    // Module `e` has one instance per entry, and each instance receives the entire map.
     shape(
         "the whole map as the input of each call",
         SINCE,
-        ONE_BROKEN_READER,
+        ONE_FINDING,
         |n| {
             let call = indoc! {r#"
                 module "e" {
@@ -70,35 +80,31 @@ pub const MAPS: &[GrowingShape] = &[
             let mut files = with_rules(n, call);
             files.push(file(
                 "e/main.tf",
-                inputs.to_owned() + &rule(r#"toset(["a"])"#, "var.rules[var.key]"),
+                inputs.to_owned() + &rule_block(r#"toset(["a"])"#, "var.rules[var.key]"),
             ));
             files
         },
     ),
-    shape("a map below an index", SINCE, ONE_BROKEN_READER, |n| {
+    shape("a map nested in another map", SINCE, ONE_FINDING, |n| {
         let all = "locals { all = { prod = { rules = var.rules } } }\n".to_owned();
         with_rules(
             n,
-            &(all + &rule("var.rules", r#"local.all["prod"].rules[each.key]"#)),
+            &(all + &rule_block("var.rules", r#"local.all["prod"].rules[each.key]"#)),
         )
     }),
+    shape("lookups with an unknown key", SINCE, ONE_FINDING, |n| {
+        let block = rule_block(r#"toset(["a"])"#, "lookup(var.rules, var.unset)");
+        // Add one copy of the block, with a name of its own, for every 10 entries.
+        let copies = repeat(n / 10, |it| block.replace(r#""r""#, &format!(r#""r{it}""#)));
+        with_rules(n, &copies)
+    }),
     shape(
-        "lookups with an unknown key",
-        SINCE,
-        ONE_BROKEN_READER,
-        |n| {
-            let block = rule(r#"toset(["a"])"#, "lookup(var.rules, var.unset)");
-            with_rules(
-                n,
-                &repeat(n / 10, |it| block.replace("\"r\"", &format!("\"r{it}\""))),
-            )
-        },
-    ),
-    shape(
-        "a map of states with a renamed key",
+        "a map of remote states with a renamed output key",
         &[Usage::Json],
         ("breaks-reader", |n| n),
         |n| {
+            // `n` stacks rename the key `a` of their output `x`. The stack `hub` still reads that
+            // key from all of them, through a single `for_each` data source.
             let mut files = with_one_reader(n, r#"{ renamed = "x", b = "y" }"#);
             let names = Vec::from_iter((0..n).map(|it| format!("s{it}")));
             let hub = formatdoc! {r#"
@@ -117,12 +123,12 @@ pub const MAPS: &[GrowingShape] = &[
     ),
 ];
 
-/// Returns a security group rule with `for_each = instances`, which takes its arguments from the
-/// expression `entry`.
-fn rule(instances: &str, entry: &str) -> String {
+/// Returns a security group rule named `r`. Both parameters are HCL expressions: `for_each`
+/// selects the instances, and `entry` is the map entry that supplies each one's arguments.
+fn rule_block(for_each: &str, entry: &str) -> String {
     formatdoc! {r#"
         resource "aws_security_group_rule" "r" {{
-          for_each = {instances}
+          for_each = {for_each}
           security_group_id = {entry}.group
           cidr_blocks = [{entry}.cidr]
         }}
@@ -148,12 +154,14 @@ pub fn remote_stack(name: &str, blocks: &str) -> (String, String) {
 }
 
 /// Generates a stack `a` that passes a map with `count` entries, as `var.rules`, to a module that
-/// contains the blocks in `users`.
+/// contains `module_blocks`. The module also receives `var.unset`, whose value is unknown.
 ///
-/// Stack `a` then calls a second module, which refers to the role `ci-y`. Stack `b` renames that
-/// role, because `EDITED` is `y` in the base revision. The resulting finding shows that the
-/// analysis got past the map. Neither stack has state.
-fn with_rules(count: usize, users: &str) -> Files {
+/// The remaining files produce a finding, which proves that the analysis got past the map: `a` then
+/// calls a second module, which refers to the role `ci-y`, and stack `b` renames that role.
+///
+/// The word `EDITED` marks what has changed, since [`GrowingShape::write`] replaces it with `y` in
+/// the base revision. Neither stack has state.
+fn with_rules(count: usize, module_blocks: &str) -> Files {
     let entries = repeat(count, |it| {
         format!("r{it} = {{ group = data.aws_vpc.v.id, cidr = data.aws_vpc.v.cidr_block }}\n")
     });
@@ -185,7 +193,7 @@ fn with_rules(count: usize, users: &str) -> Files {
             formatdoc! {r#"
                 variable "rules" {{}}
                 variable "unset" {{}}
-                {users}"#},
+                {module_blocks}"#},
         ),
         file(
             "z/main.tf",

@@ -1,6 +1,9 @@
-//! Defines `GrowingShape`, a workspace of adjustable size `n` with its expected findings, which is
-//! used to check that the analysis scales. Also provides the basic set of shapes, and the helpers
-//! that build their configuration and state.
+//! Defines [`GrowingShape`], a workspace of adjustable size `n` with its expected findings, and the
+//! basic set of them, [`SHAPES`]. The growth tests and benchmark generate each shape at several
+//! sizes, to catch work that grows faster than the input.
+//!
+//! Most shapes consist of the S3 buckets `files-0`, `files-1`, … The helpers at the end of the file
+//! build their configuration and state.
 
 use std::fs;
 use std::path::Path;
@@ -20,16 +23,18 @@ pub enum Usage {
     Json,
     /// `check --format sarif`.
     Sarif,
+    /// `check --fix`.
     Fix,
-    /// `check --since`, against a commit in which every `EDITED` in the files reads `y`.
+    /// `check --since`. A shape marks its edits with the word `EDITED`, which is replaced with `y`
+    /// in the base commit.
     Since,
     /// `finish-move --write`.
     Move,
-    /// `init`.
+    /// `gantrycd-ls init`.
     Init,
     /// Requesting the code actions on the first line of `a/main.tf`.
     Actions,
-    /// Typing in the string `PREFIX` on the first line of `a/main.tf`.
+    /// Typing inside the string `"PREFIX"`, which must be on the first line of `a/main.tf`.
     Typing,
 }
 
@@ -63,8 +68,8 @@ impl GrowingShape {
             .any(|usage| matches!(usage, Usage::Since))
         {
             write_all("y");
-            let identity = "-c user.name=test -c user.email=test@example.test";
-            for arguments in ["init -q", "add -A", &format!("{identity} commit -qm all")] {
+            let author = "-c user.name=test -c user.email=test@example.test";
+            for arguments in ["init -q", "add -A", &format!("{author} commit -qm all")] {
                 let mut git = Command::new("git");
                 let status = git.args(arguments.split(' ')).current_dir(root).status();
                 assert!(status.unwrap().success());
@@ -90,6 +95,7 @@ impl Usage {
     }
 }
 
+/// `check` in each output format, `check --fix`, and code actions.
 const ALL: &[Usage] = &[
     Usage::Text,
     Usage::Json,
@@ -108,6 +114,7 @@ pub const LOCAL_BACKEND: &str = indoc! {r#"
     }
 "#};
 
+/// A compact constructor for the tables of shapes.
 pub const fn shape(
     name: &'static str,
     usages: &'static [Usage],
@@ -124,7 +131,8 @@ pub const fn shape(
 }
 
 /// Each entry lists a name, the commands to measure, the expected finding code with its count for
-/// size `n`, and a function that generates the files.
+/// size `n`, and a function that generates the files. A duplicate is reported in both stacks, so
+/// `n` duplicated buckets produce `2 * n` findings.
 pub const SHAPES: &[GrowingShape] = &[
     shape(
         "duplicates with for_each",
@@ -138,24 +146,28 @@ pub const SHAPES: &[GrowingShape] = &[
             ])
         },
     ),
+    // Stack `a` adds a prefix to the name of every bucket, while `b` looks up the old names.
     shape(
-        "a prefix of read instances",
+        "a new prefix for buckets that are read",
         &[Usage::Json, Usage::Typing],
         ("breaks-reader", |n| n),
         |n| {
             let block = for_each_block(n).replace("each.key", "\"${local.prefix}${each.key}\"");
             let owner = format!("locals {{ prefix = \"PREFIX\" }}\n{block}");
-            let mut read = keyed_buckets("b", n);
-            read[0]["mode"] = json!("data");
+            let mut lookups = keyed_buckets("b", n);
+            lookups[0]["mode"] = json!("data");
             let reader = for_each_block(n).replace("resource", "data");
-            two_stacks([(owner, state(keyed_buckets("b", n))), (reader, state(read))])
+            two_stacks([
+                (owner, state(keyed_buckets("b", n))),
+                (reader, state(lookups)),
+            ])
         },
     ),
     shape(
         "duplicates in separate blocks",
         ALL,
         (DUPLICATE, |n| 2 * n),
-        |n| beside_owner(n, blocks("b", n), buckets("b", n)),
+        |n| with_duplicates_in_b(n, bucket_blocks("b", n), buckets("b", n)),
     ),
     shape(
         "duplicates with references",
@@ -169,9 +181,11 @@ pub const SHAPES: &[GrowingShape] = &[
                     }}
                 "#}
             });
-            beside_owner(n, blocks("b", n) + &outputs, buckets("b", n))
+            with_duplicates_in_b(n, bucket_blocks("b", n) + &outputs, buckets("b", n))
         },
     ),
+    // All blocks have moved to `b`, but the buckets are still in the state of `a`. That is reported
+    // once per stack, however many buckets there are.
     shape(
         "a split into two stacks",
         MOVE,
@@ -179,7 +193,7 @@ pub const SHAPES: &[GrowingShape] = &[
         |n| {
             two_stacks([
                 (String::new(), state(buckets("b", n))),
-                (blocks("b", n), state(Vec::new())),
+                (bucket_blocks("b", n), state(Vec::new())),
             ])
         },
     ),
@@ -194,13 +208,14 @@ pub const SHAPES: &[GrowingShape] = &[
             ])
         },
     ),
+    // In the following shapes, `a` refactors, imports or deletes buckets that `b` also manages.
     shape(
         "moved blocks",
         &[Usage::Text, Usage::Json],
         (DUPLICATE, |n| 2 * n),
         |n| {
-            let moved = repeat(n, |it| moved(&format!("old{it}"), &format!("b{it}")));
-            beside_owner(n, blocks("b", n) + &moved, buckets("old", n))
+            let moved = repeat(n, |it| moved_block(&format!("old{it}"), &format!("b{it}")));
+            with_duplicates_in_b(n, bucket_blocks("b", n) + &moved, buckets("old", n))
         },
     ),
     shape(
@@ -209,9 +224,9 @@ pub const SHAPES: &[GrowingShape] = &[
         (DUPLICATE, |n| 2 * n),
         |n| {
             let moved = repeat(n, |it| {
-                moved(&format!("old{it}"), &format!(r#"b["files-{it}"]"#))
+                moved_block(&format!("old{it}"), &format!(r#"b["files-{it}"]"#))
             });
-            beside_owner(n, for_each_block(n) + &moved, buckets("old", n))
+            with_duplicates_in_b(n, for_each_block(n) + &moved, buckets("old", n))
         },
     ),
     shape(
@@ -219,8 +234,8 @@ pub const SHAPES: &[GrowingShape] = &[
         &[Usage::Text, Usage::Json],
         (DUPLICATE, |n| 2 * n),
         |n| {
-            let imports = repeat(n, |it| import(&format!("b{it}"), it));
-            beside_owner(n, blocks("b", n) + &imports, Vec::new())
+            let imports = repeat(n, |it| import_block(&format!("b{it}"), it));
+            with_duplicates_in_b(n, bucket_blocks("b", n) + &imports, Vec::new())
         },
     ),
     shape(
@@ -228,8 +243,8 @@ pub const SHAPES: &[GrowingShape] = &[
         JSON,
         (DUPLICATE, |n| 2 * n),
         |n| {
-            let imports = repeat(n, |it| import(&format!(r#"b["files-{it}"]"#), it));
-            beside_owner(n, for_each_block(n) + &imports, Vec::new())
+            let imports = repeat(n, |it| import_block(&format!(r#"b["files-{it}"]"#), it));
+            with_duplicates_in_b(n, for_each_block(n) + &imports, Vec::new())
         },
     ),
     shape("removed blocks", JSON, (DUPLICATE, |n| 2 * n), |n| {
@@ -243,13 +258,13 @@ pub const SHAPES: &[GrowingShape] = &[
                 }}
             "}
         });
-        beside_owner(n, removed, buckets("b", n))
+        with_duplicates_in_b(n, removed, buckets("b", n))
     }),
     shape("deleted blocks", JSON, (DUPLICATE, |n| 2 * n), |n| {
-        beside_owner(n, LOCAL_BACKEND.into(), buckets("b", n))
+        with_duplicates_in_b(n, LOCAL_BACKEND.into(), buckets("b", n))
     }),
     shape("renamed blocks", JSON, (DUPLICATE, |n| 2 * n), |n| {
-        beside_owner(n, blocks("b", n), buckets("old", n))
+        with_duplicates_in_b(n, bucket_blocks("b", n), buckets("old", n))
     }),
     shape(
         "deleted keys of for_each",
@@ -257,36 +272,43 @@ pub const SHAPES: &[GrowingShape] = &[
         (DUPLICATE, |n| 2 * n),
         |n| {
             let block = for_each_block(n).replace("files-", "other-");
-            beside_owner(n, block, keyed_buckets("b", n))
+            with_duplicates_in_b(n, block, keyed_buckets("b", n))
         },
     ),
+    // An `allow` comment only suppresses the finding in its own stack.
     shape("allow comments", JSON, (DUPLICATE, |n| n), |n| {
         let allowed = "\n# gantrycd-ls: allow duplicate-identity\nresource";
-        beside_owner(
+        with_duplicates_in_b(
             n,
-            blocks("b", n).replace("resource", allowed),
+            bucket_blocks("b", n).replace("resource", allowed),
             buckets("b", n),
         )
     }),
+    // An ignored resource has no identity, so neither stack reports a duplicate.
     shape("ignore comments", JSON, (DUPLICATE, |_| 0), |n| {
         let ignored = "\n# gantrycd:resource-identity: ignore=true\nresource";
-        beside_owner(
+        with_duplicates_in_b(
             n,
-            blocks("b", n).replace("resource", ignored),
+            bucket_blocks("b", n).replace("resource", ignored),
             buckets("b", n),
         )
     }),
+    // Every bucket sets its identity tag to a bare `null`, which `--fix` repairs.
     shape(
         "safe fixes in one file",
         &[Usage::Json, Usage::Fix],
         ("bare-null", |n| n),
         |n| {
             let tags = "\n  tags = { \"gantrycd:resource-identity\" = null }\n}";
-            vec![file("a/main.tf", blocks("b", n).replace("\n}", tags))]
+            vec![file(
+                "a/main.tf",
+                bucket_blocks("b", n).replace("\n}", tags),
+            )]
         },
     ),
+    // Every bucket has the realm `a/b`, which is invalid because of the slash.
     shape(
-        ".tf.json of one line",
+        "a .tf.json file on one line",
         &[Usage::Text, Usage::Json],
         ("malformed-realm", |n| n),
         |n| {
@@ -299,6 +321,7 @@ pub const SHAPES: &[GrowingShape] = &[
             ]
         },
     ),
+    // Each stack reads the state of the next, and the last one reads the first.
     shape(
         "stacks in one cycle",
         &[Usage::Text, Usage::Json],
@@ -312,8 +335,9 @@ pub const SHAPES: &[GrowingShape] = &[
             })
         },
     ),
+    // Stack `a` reads the state of every other stack, and each of those reads `a`.
     shape(
-        "stacks in cycles with one",
+        "stacks that each form a cycle with one hub",
         JSON,
         ("dependency-cycle", |n| 2 * n),
         |n| {
@@ -330,7 +354,7 @@ pub const SHAPES: &[GrowingShape] = &[
         "stacks with one bucket",
         &[Usage::Text, Usage::Json],
         (DUPLICATE, |n| n),
-        |n| stacks(n, |_| (blocks("b", 1), state(buckets("b", 1)))),
+        |n| stacks(n, |_| (bucket_blocks("b", 1), state(buckets("b", 1)))),
     ),
     shape(
         "stacks that share a state",
@@ -345,12 +369,13 @@ pub const SHAPES: &[GrowingShape] = &[
                   }
                 }
             "#};
-            let own = |it| format!("{backend}resource \"aws_vpc\" \"v{it}\" {{}}\n");
+            let configuration = |it| format!("{backend}resource \"aws_vpc\" \"v{it}\" {{}}\n");
             (0..n)
-                .map(|it| file(format!("s{it}/main.tf"), own(it)))
+                .map(|it| file(format!("s{it}/main.tf"), configuration(it)))
                 .collect()
         },
     ),
+    // One finding covers all the stacks that look up the deleted bucket.
     shape(
         "readers of a deleted bucket",
         JSON,
@@ -361,24 +386,26 @@ pub const SHAPES: &[GrowingShape] = &[
                   bucket = "files-0"
                 }
             "#};
-            let read = state(buckets("b", 1)).replace("\"managed\"", "\"data\"");
-            let mut files = stacks(n, |_| (data.to_owned(), read.clone()));
+            let reader_state = state(buckets("b", 1)).replace("\"managed\"", "\"data\"");
+            let mut files = stacks(n, |_| (data.to_owned(), reader_state.clone()));
             files.push(file("a/main.tf", LOCAL_BACKEND));
             files.push(file("a/terraform.tfstate", state(buckets("b", 1))));
             files
         },
     ),
+    // The same, but the other stacks hardcode its ARN instead of looking it up.
     shape(
-        "users of a deleted bucket",
+        "references to a deleted bucket",
         &[Usage::Text, Usage::Json],
         ("breaks-reader", |_| 1),
         |n| {
-            let mut files = stacks(n, bucket_user);
+            let mut files = stacks(n, bucket_consumer);
             let backend = LOCAL_BACKEND.into();
             files.extend(stack("a", (backend, state(buckets("b", 1)))));
             files
         },
     ),
+    // There are `n` pairs of stacks, in which one deletes a bucket that the other refers to.
     shape(
         "stacks that delete used buckets",
         JSON,
@@ -386,12 +413,15 @@ pub const SHAPES: &[GrowingShape] = &[
         |n| {
             let pair = |number: usize| {
                 let rename = |text: String| text.replace("files-0", &format!("files-{number}"));
-                let (block, uses) = bucket_user(number);
+                let (block, consumer_state) = bucket_consumer(number);
                 let backend = LOCAL_BACKEND.into();
                 let owner = (backend, rename(state(buckets("b", 1))));
                 [
                     stack(&format!("a{number}"), owner),
-                    stack(&format!("b{number}"), (rename(block), rename(uses))),
+                    stack(
+                        &format!("b{number}"),
+                        (rename(block), rename(consumer_state)),
+                    ),
                 ]
             };
             (0..n).flat_map(pair).flatten().collect()
@@ -402,10 +432,13 @@ pub const SHAPES: &[GrowingShape] = &[
         JSON,
         ("breaks-reader", |n| n),
         |n| {
-            let read = state(buckets("b", n)).replace("\"managed\"", "\"data\"");
+            let reader_state = state(buckets("b", n)).replace("\"managed\"", "\"data\"");
             two_stacks([
                 (LOCAL_BACKEND.into(), state(buckets("b", n))),
-                (blocks("b", n).replace("resource", "data"), read),
+                (
+                    bucket_blocks("b", n).replace("resource", "data"),
+                    reader_state,
+                ),
             ])
         },
     ),
@@ -446,17 +479,17 @@ pub const SHAPES: &[GrowingShape] = &[
         let outputs: Value = (0..n)
             .map(|it| (format!("o{it}"), json!({ "value": 1, "type": "number" })))
             .collect();
-        let recorded =
+        let owner_state =
             state(Vec::new()).replace("\"outputs\":{}", &format!("\"outputs\":{outputs}"));
         two_stacks([
-            (LOCAL_BACKEND.into(), recorded),
+            (LOCAL_BACKEND.into(), owner_state),
             (remote_state("a", "a") + &output_reads(n), state(Vec::new())),
         ])
     }),
 ];
 
 /// Declares the buckets `files-0`, `files-1`, … in separate blocks named `{name}0`, `{name}1`, …
-fn blocks(name: &str, count: usize) -> String {
+fn bucket_blocks(name: &str, count: usize) -> String {
     repeat(count, |it| {
         formatdoc! {r#"
             resource "aws_s3_bucket" "{name}{it}" {{
@@ -478,7 +511,7 @@ pub fn for_each_block(count: usize) -> String {
     "#}
 }
 
-fn moved(from: &str, to: &str) -> String {
+fn moved_block(from: &str, to: &str) -> String {
     formatdoc! {"
         moved {{
           from = aws_s3_bucket.{from}
@@ -487,7 +520,8 @@ fn moved(from: &str, to: &str) -> String {
     "}
 }
 
-fn import(to: &str, number: usize) -> String {
+/// Returns a block that imports the bucket `files-{number}` as `aws_s3_bucket.{to}`.
+fn import_block(to: &str, number: usize) -> String {
     formatdoc! {r#"
         import {{
           to = aws_s3_bucket.{to}
@@ -519,7 +553,7 @@ fn output_reads(count: usize) -> String {
 
 /// Returns the `(configuration, state)` of a stack whose Lambda function refers to the bucket
 /// `files-0` by ARN.
-fn bucket_user(number: usize) -> (String, String) {
+fn bucket_consumer(number: usize) -> (String, String) {
     let bucket = "arn:aws:s3:::files-0";
     let block = formatdoc! {r#"
         resource "aws_lambda_function" "f" {{
@@ -553,7 +587,7 @@ pub fn resource(name: &str, instances: Vec<Value>) -> Value {
     })
 }
 
-/// Returns the state resources that correspond to [`blocks`].
+/// Returns the state resources that correspond to [`bucket_blocks`].
 pub fn buckets(name: &str, count: usize) -> Vec<Value> {
     (0..count)
         .map(|it| resource(&format!("{name}{it}"), vec![instance(it)]))
@@ -601,11 +635,11 @@ pub fn two_stacks([a, b]: [(String, String); 2]) -> Files {
     [stack("a", a), stack("b", b)].concat()
 }
 
-/// Generates a stack `a` from `configuration` and `resources`, next to a stack `b` that already
-/// manages `count` buckets in separate blocks.
-fn beside_owner(count: usize, configuration: String, resources: Vec<Value>) -> Files {
+/// Generates a stack `a` with this `configuration`, and with `resources` in its state. Stack `b`
+/// already manages the first `count` buckets, so any of them that `a` manages is a duplicate.
+fn with_duplicates_in_b(count: usize, configuration: String, resources: Vec<Value>) -> Files {
     two_stacks([
         (configuration, state(resources)),
-        (blocks("b", count), state(buckets("b", count))),
+        (bucket_blocks("b", count), state(buckets("b", count))),
     ])
 }

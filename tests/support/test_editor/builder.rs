@@ -22,6 +22,7 @@ pub fn server() -> Command {
     server
 }
 
+/// Collects the options for a [`TestEditor`]. Create one with [`TestEditor::builder`].
 #[must_use]
 pub struct EditorBuilder {
     root: PathBuf,
@@ -31,12 +32,13 @@ pub struct EditorBuilder {
 }
 
 pub(super) struct Options {
+    /// The workspace folders, relative to the root. The empty string is the root itself.
     folders: Vec<String>,
     capabilities: Value,
     settings: Value,
     pub file_events: FileEvents,
     /// The methods of the server's requests that the test answers itself.
-    pub questions: Vec<&'static str>,
+    pub manual_methods: Vec<&'static str>,
     pub pulls_diagnostics: bool,
     pub checks_ranges: bool,
     pub has_real_clock: bool,
@@ -53,7 +55,7 @@ impl EditorBuilder {
                 capabilities: json!({}),
                 settings: Value::Null,
                 file_events: FileEvents::Automatic,
-                questions: vec!["window/showMessageRequest"],
+                manual_methods: vec!["window/showMessageRequest"],
                 pulls_diagnostics: false,
                 checks_ranges: false,
                 has_real_clock: false,
@@ -78,6 +80,7 @@ impl EditorBuilder {
         self
     }
 
+    /// Sets the client capabilities to send in `initialize`.
     pub fn capabilities(mut self, capabilities: Value) -> Self {
         self.options.capabilities = capabilities;
         self
@@ -89,6 +92,7 @@ impl EditorBuilder {
         self
     }
 
+    /// Chooses how the server learns of changes on disk.
     pub fn file_events(mut self, file_events: FileEvents) -> Self {
         self.options.file_events = file_events;
         self
@@ -104,7 +108,7 @@ impl EditorBuilder {
     /// [`TestEditor::answer_question`]. This is the default for `window/showMessageRequest`, while
     /// all other requests are answered with null.
     pub fn leave_open(mut self, method: &'static str) -> Self {
-        self.options.questions.push(method);
+        self.options.manual_methods.push(method);
         self
     }
 
@@ -157,18 +161,20 @@ impl EditorBuilder {
             pulled: Default::default(),
             status: Value::Null,
             messages: Vec::new(),
-            questions: Vec::new(),
+            server_requests: Vec::new(),
             unanswered: Default::default(),
-            answers: Default::default(),
+            responses: Default::default(),
             held: self.held.into_iter().collect(),
-            open_release: None,
+            pending_release: None,
         }
     }
 }
 
 impl TestEditor {
+    /// Builds the parameters for `initialize` from the builder's options.
     pub fn initialize_params(&self) -> Value {
         let mut capabilities = self.options.capabilities.clone();
+        // Without this capability, the server falls back to its own file watcher.
         if self.options.file_events != FileEvents::RealWatcher {
             capabilities["workspace"]["didChangeWatchedFiles"]["dynamicRegistration"] = json!(true);
         }
@@ -190,9 +196,10 @@ impl TestEditor {
     pub fn initialize(&mut self, params: Value) {
         self.server_capabilities = self.request("initialize", params)["capabilities"].take();
         self.notify("initialized", json!({}));
-        self.pull(None);
+        self.pull_workspace();
     }
 
+    /// Adds and removes workspace folders, given relative to the root.
     pub fn change_folders(&mut self, added: &[&str], removed: &[&str]) {
         let event = json!({
             "added": self.describe_folders(added),
@@ -212,6 +219,7 @@ impl TestEditor {
         );
     }
 
+    /// Converts directories under the root to a list of LSP `WorkspaceFolder`s.
     fn describe_folders(&self, names: &[impl AsRef<str>]) -> Value {
         let names = names.iter().map(AsRef::as_ref);
         names

@@ -16,12 +16,13 @@ pub(super) const TIMEOUT: Duration = Duration::from_secs(300);
 
 /// A running server and the pipes to it.
 ///
-/// Output is only consumed while a test is waiting for a message, so the server has to cope with a
-/// full pipe.
+/// Output is only consumed while a test is waiting for a message, so the tests also exercise a
+/// server that is blocked on a full pipe.
 pub struct Connection {
     server: Child,
     stdin: Option<ChildStdin>,
     messages: Receiver<Vec<u8>>,
+    /// The number of messages sent so far, from which request IDs are derived.
     sent_count: i64,
     /// When the last message was sent and received, so that benchmarks can exclude the time spent
     /// in the test editor.
@@ -74,10 +75,11 @@ impl Connection {
     }
 
     pub fn respond(&mut self, id: &Value, result: Value) {
-        let answer = json!({ "jsonrpc": "2.0", "id": id, "result": result });
-        self.send(answer.to_string().as_bytes());
+        let response = json!({ "jsonrpc": "2.0", "id": id, "result": result });
+        self.send(response.to_string().as_bytes());
     }
 
+    /// Sends a request or notification, leaving out `params` if it is null.
     fn send_call(&mut self, mut call: Value, params: Value) {
         if !params.is_null() {
             call["params"] = params;
@@ -95,7 +97,7 @@ impl Connection {
 
     /// Writes raw bytes to the server, without a header.
     pub fn write(&mut self, bytes: &[u8]) {
-        let stdin = self.stdin.as_mut().expect("standard input is open");
+        let stdin = self.stdin.as_mut().expect("standard input should be open");
         stdin.write_all(bytes).unwrap();
     }
 
@@ -112,13 +114,14 @@ impl Connection {
                 Some(message)
             }
             Err(RecvTimeoutError::Timeout) => None,
-            Err(RecvTimeoutError::Disconnected) => panic!("the server has ended"),
+            Err(RecvTimeoutError::Disconnected) => panic!("the server exited unexpectedly"),
         }
     }
 
     /// Returns the exit code, or `None` if the server had to be killed.
     pub fn wait_for_exit(&mut self) -> Option<i32> {
         let deadline = Instant::now() + TIMEOUT;
+        // Drain the remaining messages, and check them for secrets too.
         while let Ok(body) = self.messages.recv_timeout(TIMEOUT) {
             parse_body(&body);
         }
@@ -135,9 +138,12 @@ impl Drop for Connection {
 
 /// Parses a message, and asserts that it doesn't leak the secret planted in test state files.
 fn parse_body(body: &[u8]) -> Value {
-    let text = str::from_utf8(body).expect("a message is text");
-    assert!(!text.contains(SECRET), "a secret of a state: {text}");
-    serde_json::from_str(text).expect("a message is JSON")
+    let text = str::from_utf8(body).expect("messages should be UTF-8");
+    assert!(
+        !text.contains(SECRET),
+        "the server leaked a secret from a state file: {text}"
+    );
+    serde_json::from_str(text).expect("messages should be JSON")
 }
 
 /// Reads the body of the next message, or returns `None` at the end of the stream.
@@ -157,7 +163,7 @@ fn read_body(from: &mut BufReader<ChildStdout>) -> Option<Vec<u8>> {
             }
         }
     }
-    let mut body = vec![0; length.expect("a message has a length")];
+    let mut body = vec![0; length.expect("messages should have a Content-Length")];
     from.read_exact(&mut body).ok()?;
     Some(body)
 }

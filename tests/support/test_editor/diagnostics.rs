@@ -1,4 +1,7 @@
 //! Tracks the diagnostics that the test editor shows, and formats them for assertions.
+//!
+//! With `EditorBuilder::check_ranges`, it also asserts that each diagnostic points at the right
+//! code in the document version that it was sent for, which catches stale ranges.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -7,7 +10,7 @@ use std::path::PathBuf;
 use serde_json::Value;
 
 use super::documents::Document;
-use super::positions::{Encoding, format_range, name_file};
+use super::positions::{Encoding, format_range, relative_path};
 use super::{FileEvents, TestEditor};
 
 /// The diagnostics most recently received for one file.
@@ -34,7 +37,7 @@ impl fmt::Display for FileDiagnostics {
                 .flatten()
             {
                 let location = &related["location"];
-                let file = name_file(&self.root, &location["uri"]);
+                let file = relative_path(&self.root, &location["uri"]);
                 writeln!(f, "    {file} {}", format_range(&location["range"]))?;
             }
         }
@@ -97,32 +100,35 @@ impl TestEditor {
         }
     }
 
+    /// Handles a `textDocument/publishDiagnostics` notification.
     pub(super) fn handle_diagnostics(&mut self, params: &Value) {
         assert!(
             !self.options.pulls_diagnostics,
-            "the editor requests diagnostics, but got others: {params}"
+            "the server pushed diagnostics to an editor that pulls them: {params}"
         );
-        let file = name_file(&self.root, &params["uri"]);
+        let file = relative_path(&self.root, &params["uri"]);
         self.store_diagnostics(&file, params["version"].as_i64(), &params["diagnostics"]);
     }
 
+    /// Replaces a file's diagnostics, whether they were pushed or pulled.
     pub(super) fn store_diagnostics(&mut self, file: &str, version: Option<i64>, list: &Value) {
         let list = list.as_array().expect("diagnostics are a list");
         let stored = self.diagnostics.entry(file.to_owned()).or_default();
         if self.options.checks_ranges
             && let Some(document) = self.documents.get_mut(file)
         {
+            // Versions must never go backward, or be ahead of the document.
             assert!(
                 version >= stored.version && version <= Some(document.version),
-                "{file}: version {version:?} after {:?}, at {}",
+                "{file}: got version {version:?} after {:?}, with the document at version {}",
                 stored.version,
                 document.version
             );
             if let Some(version) = version {
-                document.earlier.retain(|earlier, _| *earlier >= version);
+                document.older_texts.retain(|older, _| *older >= version);
                 assert!(
-                    fits_version(list, document, version),
-                    "{file}@{version}: {list:?} does not fit"
+                    matches_version(list, document, version),
+                    "{file}@{version}: {list:?} doesn't match the text"
                 );
             }
         }
@@ -135,11 +141,13 @@ impl TestEditor {
     }
 }
 
+/// Formats a diagnostic as `LINE SEVERITY CODE`.
 fn describe(diagnostic: &Value) -> String {
     let line = diagnostic["range"]["start"]["line"].as_u64().unwrap() + 1;
     format!("{line} {}", describe_kind(diagnostic))
 }
 
+/// Formats a diagnostic as `SEVERITY CODE`. LSP numbers the severities from 1.
 fn describe_kind(diagnostic: &Value) -> String {
     let severities = ["error", "warning", "information", "hint"];
     let severity = severities[diagnostic["severity"].as_u64().unwrap() as usize - 1];
@@ -149,44 +157,48 @@ fn describe_kind(diagnostic: &Value) -> String {
 /// Whether all diagnostics match the text of a document version. If that version had no unsaved
 /// changes, they may instead match any text that was written to disk later, because the server then
 /// analyzes the file on disk.
-fn fits_version(list: &[Value], document: &Document, version: i64) -> bool {
+fn matches_version(list: &[Value], document: &Document, version: i64) -> bool {
     let text = if version == document.version {
         &document.text
     } else {
-        &document.earlier[&version]
+        &document.older_texts[&version]
     };
-    let fits_all = |text: &String| list.iter().all(|it| fits(it, text, document.encoding));
+    let all_match = |text: &String| {
+        list.iter()
+            .all(|it| matches_text(it, text, document.encoding))
+    };
     let saved = document.saved_texts.iter();
-    fits_all(text)
-        || saved
-            .skip_while(|it| it.lines().ne(text.lines()))
-            .any(fits_all)
+    let mut saved_since = saved.skip_while(|it| it.lines().ne(text.lines()));
+    all_match(text) || saved_since.any(all_match)
 }
 
 /// Whether a diagnostic was plausibly computed from this text: its range must exist, and must
-/// contain the kind of code that the message is about.
-fn fits(diagnostic: &Value, text: &str, encoding: Encoding) -> bool {
-    let place = &diagnostic["range"];
-    let start = encoding.find_byte(text, &place["start"]);
-    let end = encoding.find_byte(text, &place["end"]);
+/// cover the kind of HCL that the message is about.
+fn matches_text(diagnostic: &Value, text: &str, encoding: Encoding) -> bool {
+    let range = &diagnostic["range"];
+    let start = encoding.find_byte(text, &range["start"]);
+    let end = encoding.find_byte(text, &range["end"]);
     let (Ok(start), Ok(end)) = (start, end) else {
         return false;
     };
-    let Some(there) = text.get(start..end) else {
+    let Some(covered) = text.get(start..end) else {
         return false;
     };
     let message = diagnostic["message"].as_str().unwrap_or_default();
     match diagnostic["code"].as_str() {
         Some("malformed-realm") => {
+            // The message quotes the realm, so the range must cover the same string. That can only
+            // be compared if the source has no escapes or template syntax.
             let is_literal =
-                message.starts_with("The realm \"") && !there.contains(['\\', '$', '%']);
+                message.starts_with("The realm \"") && !covered.contains(['\\', '$', '%']);
             // The range of an empty realm includes the quotes.
-            !is_literal || there == "\"\"" || message.contains(&format!("{there:?}"))
+            !is_literal || covered == "\"\"" || message.contains(&format!("{covered:?}"))
         }
         Some("duplicate-identity" | "duplicate-in-stack" | "declaration-does-not-reach") => {
+            // These are normally reported at a block header.
             let blocks = ["resource", "module", "removed", "import"];
             // A breaking change or a new problem is reported at the edit that causes it, which can
-            // be any code.
+            // be anywhere.
             let is_at_edit = diagnostic["data"]["headline"].is_string()
                 || diagnostic
                     .to_string()
@@ -197,9 +209,10 @@ fn fits(diagnostic: &Value, text: &str, encoding: Encoding) -> bool {
                 .iter()
                 .any(|words| message.contains(words));
             let is_at_deletion =
-                is_deleted && (place["start"]["character"] == 0 || there.starts_with("backend"));
-            is_at_edit || is_at_deletion || blocks.iter().any(|it| there.starts_with(it))
+                is_deleted && (range["start"]["character"] == 0 || covered.starts_with("backend"));
+            is_at_edit || is_at_deletion || blocks.iter().any(|it| covered.starts_with(it))
         }
+        // For other codes, it is enough that the range exists.
         _ => true,
     }
 }

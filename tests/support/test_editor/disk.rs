@@ -22,7 +22,8 @@ const DELETED: u32 = 3;
 /// How the server learns of a change on disk.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub enum FileEvents {
-    /// Whenever it settles, the editor reports all changes under its root, except in `.git`.
+    /// Each time it waits for the server to become idle, the editor first reports all changes under
+    /// its root, except in `.git`.
     Automatic,
     /// The test reports changes itself, with [`TestEditor::report_files`].
     Manual,
@@ -35,9 +36,16 @@ impl FileEvents {
     pub const BOTH_WATCHERS: [Self; 2] = [Self::Manual, Self::RealWatcher];
 }
 
-/// The modification time and checksum of every file under the root. Directories have neither.
+/// The stamp of every file and directory under the root.
 #[derive(Default)]
-pub(super) struct DiskScan(BTreeMap<PathBuf, (Option<SystemTime>, Option<u32>)>);
+pub(super) struct DiskScan(BTreeMap<PathBuf, Stamp>);
+
+/// What is compared to detect that a file has changed. A directory has neither field.
+#[derive(PartialEq)]
+struct Stamp {
+    modified: Option<SystemTime>,
+    checksum: Option<u32>,
+}
 
 impl DiskScan {
     pub(super) fn new(root: &Path) -> Self {
@@ -47,21 +55,22 @@ impl DiskScan {
             .build();
         let mut stamps = BTreeMap::new();
         for entry in entries.flatten() {
-            let mut time = None;
+            let mut modified = None;
             let mut checksum = None;
             if let Ok(metadata) = entry.metadata()
                 && !metadata.is_dir()
             {
-                time = metadata.modified().ok();
+                modified = metadata.modified().ok();
                 if metadata.is_file() && metadata.len() <= MAX_COMPARED_BYTES {
                     checksum = fs::read(entry.path()).ok().map(|it| crc32fast::hash(&it));
                 }
             }
-            stamps.insert(entry.into_path(), (time, checksum));
+            stamps.insert(entry.into_path(), Stamp { modified, checksum });
         }
         Self(stamps)
     }
 
+    /// Returns each path that differs from the `earlier` scan, with its `FileChangeType`.
     fn list_changes_since(&self, earlier: Self) -> Vec<(PathBuf, u32)> {
         let Self(mut earlier) = earlier;
         let mut changes = Vec::new();
@@ -69,7 +78,7 @@ impl DiskScan {
             match earlier.remove(path) {
                 None => changes.push((path.clone(), CREATED)),
                 Some(old) if old != *stamp => changes.push((path.clone(), CHANGED)),
-                Some(_) => {}
+                Some(_unchanged) => {}
             }
         }
         changes.extend(earlier.into_keys().map(|path| (path, DELETED)));
@@ -90,6 +99,7 @@ impl TestEditor {
         self.report(&changes);
     }
 
+    /// With [`FileEvents::Automatic`], reports everything that has changed since the last call.
     pub(super) fn report_disk_changes(&mut self) {
         if self.options.file_events == FileEvents::Automatic {
             let earlier = std::mem::replace(&mut self.disk, DiskScan::new(&self.root));
@@ -97,11 +107,17 @@ impl TestEditor {
         }
     }
 
+    /// Sends `workspace/didChangeWatchedFiles`, unless the server watches the files itself.
     fn report(&mut self, changes: &[(PathBuf, u32)]) {
+        // Remember the new contents of open files, since diagnostics may now refer to them.
         for (file, document) in &mut self.documents {
-            let own = self.root.join(file);
-            if own.is_file() && changes.iter().any(|(path, _)| own.starts_with(path)) {
-                let saved = fs::read(own).unwrap_or_default();
+            let document_path = self.root.join(file);
+            if document_path.is_file()
+                && changes
+                    .iter()
+                    .any(|(path, _)| document_path.starts_with(path))
+            {
+                let saved = fs::read(document_path).unwrap_or_default();
                 document
                     .saved_texts
                     .push(String::from_utf8_lossy(&saved).into_owned());

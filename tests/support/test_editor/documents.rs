@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::TestEditor;
 use super::positions::{Encoding, range};
 
+/// A file that is open in the editor.
 pub(super) struct Document {
     pub version: i64,
     pub text: String,
@@ -16,7 +17,7 @@ pub(super) struct Document {
     /// The text that the document was opened with, followed by each text written to its file since.
     pub saved_texts: Vec<String>,
     /// The texts of the older versions for which the server may still send diagnostics.
-    pub earlier: BTreeMap<i64, String>,
+    pub older_texts: BTreeMap<i64, String>,
 }
 
 impl TestEditor {
@@ -36,14 +37,15 @@ impl TestEditor {
             text: text.to_owned(),
             encoding: self.encoding(),
             saved_texts: vec![text.to_owned()],
-            earlier: BTreeMap::new(),
+            older_texts: BTreeMap::new(),
         };
         self.documents.insert(file.to_owned(), document);
+        // Version numbers start over, so the one from an earlier session no longer applies.
         if let Some(diagnostics) = self.diagnostics.get_mut(file) {
             diagnostics.version = None;
         }
         self.send_open(&self.uri(file), version, text);
-        self.pull(Some(file));
+        self.pull_file(file);
     }
 
     /// Returns the position encoding that the server chose during initialization.
@@ -64,10 +66,12 @@ impl TestEditor {
     pub fn close(&mut self, file: &str) {
         self.documents.remove(file);
         self.notify("textDocument/didClose", self.document_params(file));
-        // The server doesn't ask for a refresh after changes that the editor made itself.
-        self.pull(None);
+        // Closing discards unsaved edits, which can affect other files. The server doesn't ask for
+        // a diagnostic refresh after changes that the editor made itself, so pull them now.
+        self.pull_workspace();
     }
 
+    /// Writes an open document's text to disk, and sends `didSave`.
     pub fn save(&mut self, file: &str) {
         let path = self.root.join(file);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -81,6 +85,7 @@ impl TestEditor {
         documents.map(|(file, document)| (&**file, document.version, &*document.text))
     }
 
+    /// Returns an open document's current text, including unsaved edits.
     pub fn text(&self, file: &str) -> &str {
         &self.documents[file].text
     }
@@ -92,7 +97,7 @@ impl TestEditor {
             self.open(file);
         }
         let Some(start) = self.text(file).find(old) else {
-            panic!("{file} lacks {old:?}");
+            panic!("{file} does not contain {old:?}");
         };
         self.replace_bytes(file, start..start + old.len(), new);
     }
@@ -112,9 +117,12 @@ impl TestEditor {
     /// Applies several edits in one `didChange` notification, and returns the new version. Each
     /// range is `[line, character, end_line, end_character]`.
     pub fn edit(&mut self, file: &str, edits: &[([u32; 4], &str)]) -> i64 {
-        let document = self.documents.get_mut(file).expect("the file is open");
+        let document = self
+            .documents
+            .get_mut(file)
+            .expect("the file should be open");
         document
-            .earlier
+            .older_texts
             .insert(document.version, document.text.clone());
         document.version += 1;
         let version = document.version;
@@ -123,6 +131,7 @@ impl TestEditor {
             let range = range(*at);
             let find_byte = |side| {
                 let byte = document.encoding.find_byte(&document.text, &range[side]);
+                // As LSP specifies, a position past the end of a line is clamped to it.
                 byte.unwrap_or_else(|nearest| nearest)
             };
             let bytes = find_byte("start")..find_byte("end");
@@ -130,7 +139,7 @@ impl TestEditor {
             changes.push(json!({ "range": range, "text": text }));
         }
         self.send_changes(&self.uri(file), version, changes.into());
-        self.pull(Some(file));
+        self.pull_file(file);
         version
     }
 

@@ -33,10 +33,11 @@ impl TestEditor {
             Some(document) => document.text.clone(),
             None => fs::read_to_string(self.root.join(file)).unwrap(),
         };
+        // Split off the text before the first marker, and the text that the range covers.
         let (before, marked) = match snippet.split(MARKER).collect::<Vec<_>>()[..] {
             [marked] => ("", marked),
-            [before, _] => (before, ""),
-            [before, marked, _] => (before, marked),
+            [before, _after] => (before, ""),
+            [before, marked, _after] => (before, marked),
             _ => panic!("{snippet:?} has more than two markers"),
         };
         let Some(found) = text.find(&snippet.replace(MARKER, "")) else {
@@ -68,6 +69,7 @@ impl TestEditor {
         self.hover(file, line, character)
     }
 
+    /// Requests the completions at a snippet.
     #[track_caller]
     pub fn complete_at(&mut self, file: &str, snippet: &str) -> Value {
         let [line, character, ..] = self.locate(file, snippet);

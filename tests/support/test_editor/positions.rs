@@ -10,10 +10,11 @@ pub fn uri(path: &Path) -> String {
 }
 
 /// Converts a URI to a path relative to `root`. A URI outside `root` is returned unchanged.
-pub(super) fn name_file(root: &Path, file_uri: &Value) -> String {
-    let whole = file_uri.as_str().unwrap();
-    let below = whole.strip_prefix(&uri(&root.join("")));
-    below.unwrap_or(whole).to_owned()
+pub(super) fn relative_path(root: &Path, file_uri: &Value) -> String {
+    let full_uri = file_uri.as_str().unwrap();
+    // Joining an empty path adds a trailing slash.
+    let relative = full_uri.strip_prefix(&uri(&root.join("")));
+    relative.unwrap_or(full_uri).to_owned()
 }
 
 /// Builds an LSP range from zero-based lines and characters.
@@ -38,6 +39,7 @@ pub(super) enum Encoding {
 }
 
 impl Encoding {
+    /// Returns how many code units `letter` takes up.
     fn width(self, letter: char) -> usize {
         match self {
             Self::Utf8 => letter.len_utf8(),
@@ -62,13 +64,16 @@ impl Encoding {
             line => text.match_indices('\n').nth(line - 1).ok_or(text.len())?.0 + 1,
         };
         let end = text[start..].find('\n').map_or(text.len(), |it| start + it);
-        let mut left = position["character"].as_u64().unwrap() as usize;
+        let mut remaining = position["character"].as_u64().unwrap() as usize;
         for (at, letter) in text[start..end].char_indices() {
-            if left == 0 {
+            if remaining == 0 {
                 return Ok(start + at);
             }
-            left = left.checked_sub(self.width(letter)).ok_or(start + at)?;
+            // This fails if the position is in the middle of a character.
+            remaining = remaining
+                .checked_sub(self.width(letter))
+                .ok_or(start + at)?;
         }
-        if left == 0 { Ok(end) } else { Err(end) }
+        if remaining == 0 { Ok(end) } else { Err(end) }
     }
 }

@@ -52,12 +52,13 @@ impl TestEditor {
     pub fn answer(&mut self, id: i64) -> Result<Value, Value> {
         assert!(
             self.is_answered(id) || self.options.has_real_clock,
-            "the server is done, but {} has no answer",
+            "the server is idle, but hasn't responded to {}",
             self.unanswered[&id]
         );
-        split_answer(self.wait_for_answer(id))
+        into_result(self.wait_for_answer(id))
     }
 
+    /// Waits until the server is idle, and returns whether it has responded to the request.
     pub fn is_answered(&mut self, id: i64) -> bool {
         self.settle();
         !self.unanswered.contains_key(&id)
@@ -68,12 +69,12 @@ impl TestEditor {
         self.settle();
         assert!(
             self.unanswered.is_empty(),
-            "no answer: {:?}",
+            "requests without a response: {:?}",
             self.unanswered
         );
-        let answers = std::mem::take(&mut self.answers).into_iter();
-        answers
-            .map(|(id, answer)| (id, split_answer(answer)))
+        let responses = std::mem::take(&mut self.responses).into_iter();
+        responses
+            .map(|(id, response)| (id, into_result(response)))
             .collect()
     }
 
@@ -96,6 +97,7 @@ impl TestEditor {
     pub fn send_request_at(&mut self, method: &str, file: &str, byte: usize) -> i64 {
         let (line, character) = self.find_position(file, byte);
         let mut params = self.position_params(file, line, character);
+        // These two methods require more than a position.
         if method == "textDocument/codeAction" {
             params["range"] = range([line, character, line, character]);
             params["context"] = json!({ "diagnostics": [] });
@@ -124,6 +126,7 @@ impl TestEditor {
         self.code_actions_with(file, at, json!({ "diagnostics": [], "only": only }))
     }
 
+    /// Like [`Self::code_actions`], but with a raw `CodeActionContext`.
     pub fn code_actions_with(&mut self, file: &str, at: [u32; 4], context: Value) -> Vec<Value> {
         let mut params = self.document_params(file);
         params["range"] = range(at);
@@ -140,9 +143,10 @@ impl TestEditor {
     }
 }
 
-fn split_answer(mut answer: Value) -> Result<Value, Value> {
-    match answer["error"].take() {
-        Value::Null => Ok(answer["result"].take()),
+/// Extracts the `result` or the `error` from a JSON-RPC response.
+fn into_result(mut response: Value) -> Result<Value, Value> {
+    match response["error"].take() {
+        Value::Null => Ok(response["result"].take()),
         error => Err(error),
     }
 }
