@@ -1,5 +1,9 @@
 //! Tests the coverage report, which counts the resources that were compared with other stacks and
 //! lists a *gap*, with a reason, for those that couldn't be checked.
+//!
+//! Expected reports are written as `COMPARED/TOTAL`, followed by `; REASON COUNT CAUSES` for each
+//! gap. For example, `0/1; unknown-value 1 var.v` means that the only resource wasn't compared,
+//! because `var.v` is unknown.
 
 mod names;
 mod removed_inputs;
@@ -23,10 +27,11 @@ const PROVIDER: &str = indoc! {r#"
       allowed_account_ids = ["111122223333"]
     }
 "#};
-/// The queue `jobs`, as a line of a fixture's state.
-const QUEUE_ROW: &str = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:jobs";
+/// A state with the queue `jobs`. A fixture's state has one line per resource instance, with its
+/// address and attributes.
+const QUEUE_STATE: &str = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:jobs";
 /// A resource without a cloud object, for a state that exists but has nothing to compare.
-const RANDOM_ROW: &str = "random_id.a provider=registry.terraform.io/hashicorp/random";
+const RANDOM_ID_STATE: &str = "random_id.a provider=registry.terraform.io/hashicorp/random";
 
 fn queue(arguments: &str) -> String {
     formatdoc! {r#"
@@ -36,18 +41,15 @@ fn queue(arguments: &str) -> String {
     "#}
 }
 
-/// Describes the coverage of a stack with the given configuration and state, if any.
-///
-/// The result is `COMPARED/TOTAL`, followed by `; REASON COUNT CAUSES` for each gap. For example,
-/// `0/1; unknown-value 1 var.v` means that the only resource wasn't compared, because `var.v` is
-/// unknown.
-fn describe_coverage(configuration: &str, rows: Option<&str>) -> String {
-    let text = match rows {
-        Some(rows) => formatdoc! {"
+/// Returns the coverage report of a single stack, in the format described above. If `state` is
+/// `None`, the stack has a remote state that hasn't been fetched.
+fn describe_coverage(configuration: &str, state: Option<&str>) -> String {
+    let text = match state {
+        Some(state) => formatdoc! {"
             #- a/main.tf
             {configuration}
             #- a/terraform.tfstate
-            {rows}
+            {state}
         "},
         None => format!("#- a/main.tf\n{BACKEND}{configuration}\n"),
     };
@@ -71,7 +73,7 @@ fn describe_coverage(configuration: &str, rows: Option<&str>) -> String {
 }
 
 #[test]
-fn existing_resource_is_compared_only_if_its_next_apply_is_predictable() {
+fn existing_resource_is_counted_as_checked_only_if_its_next_apply_is_predictable() {
     let variable = |default: &str| {
         formatdoc! {r#"
             variable "v" {{
@@ -81,17 +83,21 @@ fn existing_resource_is_compared_only_if_its_next_apply_is_predictable() {
     };
     let random = "resource \"random_id\" \"r\" {}\n";
     for (configuration, expected) in [
+        // The queue is known to be kept, replaced or destroyed, respectively.
         (queue(r#"name = "jobs""#), "1/1"),
         (queue(r#"name = "other""#), "1/1"),
         ("locals {}".to_owned(), "1/1"),
+        // The name is only known after the apply.
         (
             queue("name = random_id.r.hex") + random,
             "0/1; unknown-value 1",
         ),
+        // The state confirms that the default is in use.
         (
             queue("name = var.v") + &variable(r#"default = "jobs""#),
             "1/1",
         ),
+        // The variable is unknown, but doesn't affect the name.
         (
             queue("name = \"jobs\"\n  delay_seconds = var.v") + &variable(""),
             "1/1",
@@ -101,10 +107,12 @@ fn existing_resource_is_compared_only_if_its_next_apply_is_predictable() {
             queue("name = var.v") + &variable(r#"default = "new""#),
             "0/1; unknown-value 1",
         ),
+        // The variable has no value at all, so the gap names it.
         (
             queue(r#"name = "${var.v}s""#) + &variable(""),
             "0/1; unknown-value 1 var.v",
         ),
+        // Syntax errors in the body and in the header.
         (queue("name = "), "0/1; unreadable-file 1 a/main.tf"),
         (
             r#"resource "aws_sqs_queue" {"#.to_owned(),
@@ -112,20 +120,22 @@ fn existing_resource_is_compared_only_if_its_next_apply_is_predictable() {
         ),
     ] {
         assert_eq!(
-            describe_coverage(&configuration, Some(QUEUE_ROW)),
+            describe_coverage(&configuration, Some(QUEUE_STATE)),
             expected,
             "{configuration}"
         );
     }
+
+    // The same rules apply to a variable that determines `count`.
     let counted = queue("count = var.v\n  name = \"jobs\"");
-    let row = QUEUE_ROW.replacen(".q", ".q[0]", 1);
+    let state = QUEUE_STATE.replacen(".q", ".q[0]", 1);
     for (default, expected) in [
         ("default = 1", "1/1"),
         ("default = 0", "0/1; unknown-value 1"),
         ("", "0/1; unknown-value 1 var.v"),
     ] {
         assert_eq!(
-            describe_coverage(&(variable(default) + &counted), Some(&row)),
+            describe_coverage(&(variable(default) + &counted), Some(&state)),
             expected,
             "{default}"
         );
@@ -140,19 +150,23 @@ fn unchecked_new_resource_reports_which_information_is_missing() {
           count = 2
         }
     "#};
+    // The stack has no state, so a `no-state` gap is always listed. Its count is 0 unless the
+    // missing state is the reason that a resource wasn't compared.
     for (configuration, expected) in [
         (format!("{PROVIDER}{jobs}"), "1/1; no-state 0"),
+        // Without a provider block, the AWS account (the *scope*) is unknown.
         (jobs.clone(), "0/1; unknown-scope 1 aws; no-state 0"),
         (
             format!("{PROVIDER}variable \"v\" {{}}\n{}", queue("name = var.v")),
             "0/1; unknown-value 1 var.v; no-state 0",
         ),
-        // The gap names no provider, because setting its scope wouldn't help if the region is
-        // missing or the provider uses an emulator.
+        // The region is missing. The gap names no provider, since setting its account wouldn't
+        // help.
         (
             PROVIDER.replace(r#"region = "eu-west-1""#, "") + &jobs,
             "0/1; unknown-scope 1; no-state 0",
         ),
+        // With an emulator as the endpoint, the ARN can't be predicted, so only state would help.
         (
             PROVIDER.replace(
                 "region",
@@ -160,6 +174,7 @@ fn unchecked_new_resource_reports_which_information_is_missing() {
             ) + &jobs,
             "0/1; no-state 1",
         ),
+        // Without state, nothing confirms that the default of `count` is in use.
         (
             format!(
                 "{PROVIDER}variable \"v\" {{ default = 1 }}\n{}",
@@ -167,7 +182,9 @@ fn unchecked_new_resource_reports_which_information_is_missing() {
             ),
             "0/1; unknown-value 1 var.v; no-state 0",
         ),
+        // AWS generates a VPC's ID, so only the state could reveal it.
         (vpc.to_owned(), "0/2; no-state 2"),
+        // A sensitive name is treated as unknown.
         (
             indoc! {r#"
                 provider "github" {
@@ -191,16 +208,21 @@ fn unchecked_new_resource_reports_which_information_is_missing() {
             "{configuration}"
         );
     }
-    assert_eq!(describe_coverage(&(jobs + vpc), Some(QUEUE_ROW)), "3/3");
+
+    // Once the stack has state, nothing is missing for the queue or the two new VPCs.
+    assert_eq!(describe_coverage(&(jobs + vpc), Some(QUEUE_STATE)), "3/3");
+
+    // State doesn't help with a type for which there is no rule to compare a new resource.
     let zone = "resource \"aws_route53_zone\" \"z\" { name = \"shop.example\" }\n";
     assert_eq!(
-        describe_coverage(zone, Some(RANDOM_ROW)),
+        describe_coverage(zone, Some(RANDOM_ID_STATE)),
         "0/1; no-rule 1 aws_route53_zone"
     );
 }
 
 #[test]
-fn resources_with_nothing_to_compare_are_left_out() {
+fn resources_with_nothing_to_compare_are_left_out_of_the_total() {
+    // None of these manages a cloud object, except the last, which has opted out.
     let configuration = indoc! {r#"
         resource "random_id" "a" {}
         resource "terraform_data" "b" {}
@@ -209,11 +231,14 @@ fn resources_with_nothing_to_compare_are_left_out() {
         # gantrycd:resource-identity: ignore=true
         resource "aws_vpc" "e" {}
     "#};
-    assert_eq!(describe_coverage(configuration, Some(RANDOM_ROW)), "0/0");
+    assert_eq!(
+        describe_coverage(configuration, Some(RANDOM_ID_STATE)),
+        "0/0"
+    );
 }
 
 #[test]
-fn missing_module_counts_as_its_resources_in_state_or_else_as_one() {
+fn resources_in_a_missing_module_are_counted_as_unchecked() {
     let call = |name, source| {
         formatdoc! {r#"
             module "{name}" {{
@@ -221,11 +246,13 @@ fn missing_module_counts_as_its_resources_in_state_or_else_as_one() {
             }}
         "#}
     };
-    // `m` has two cloud resources in the state, while `n` and `o` have none.
+    // The registry modules `m` and `n` aren't installed, and the directory of `o` doesn't exist.
+    // `m` counts as the two cloud resources in its state. The others have none, and count as one
+    // each.
     let calls = call("m", "acme/m/aws") + &call("n", "acme/n/aws") + &call("o", "./gone");
-    let rows = format!("module.m.{QUEUE_ROW}\nmodule.m.aws_vpc.v\nmodule.m.{RANDOM_ROW}");
+    let state = format!("module.m.{QUEUE_STATE}\nmodule.m.aws_vpc.v\nmodule.m.{RANDOM_ID_STATE}");
     assert_eq!(
-        describe_coverage(&calls, Some(&rows)),
+        describe_coverage(&calls, Some(&state)),
         "0/4; module-not-installed 3; module-not-found 1"
     );
 }

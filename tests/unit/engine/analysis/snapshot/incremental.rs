@@ -1,5 +1,8 @@
 //! Tests that after random edits, an incrementally updated workspace produces the same results as a
-//! freshly opened one.
+//! freshly opened one, and that each update reports what it changed.
+//!
+//! The edits are made to a copy of `tests/example`, which has several stacks with local state, such
+//! as `live/web`, and shared modules.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -18,11 +21,11 @@ use gantrycd_support::random::Random;
 use gantrycd_support::tools::full_or;
 use indoc::indoc;
 
-/// The number of random edits per seed when the slow tests are enabled.
-const STEPS: usize = 120;
+/// The number of random edits with `GANTRYCD_SLOW_TESTS=1`. A quick run makes 10, with one seed.
+const EDITS_PER_SEED: usize = 120;
 
 #[test]
-fn incremental_results_equal_those_of_a_new_analysis() {
+fn incremental_update_matches_a_fresh_analysis_after_random_edits() {
     for seed in 1..=full_or(3, 1) {
         EditSession::new(seed).run();
     }
@@ -34,19 +37,20 @@ struct EditSession {
     random: Random,
     example: Example,
     /// The unsaved content of each open document.
-    open: BTreeMap<PathBuf, String>,
+    open_documents: BTreeMap<PathBuf, String>,
     workspace: Workspace,
     analyzer: Analyzer,
     /// The snapshot before the latest edit.
-    before: Snapshot,
+    previous: Snapshot,
 }
 
 impl EditSession {
     fn new(seed: u64) -> Self {
         let example = Example::copy();
+        // Add two more kinds of input to edit: a variable file, and a file that `file()` reads.
         example.write("live/web/local.auto.tfvars", "unused = 1\n");
         example.write("live/web/realm.txt", "from-a-file");
-        let reads = indoc! {r#"
+        let queue = indoc! {r#"
 
             locals {
               realm_of_file = file("realm.txt")
@@ -59,79 +63,89 @@ impl EditSession {
             }
         "#};
         let web = example.read("live/web/artifacts.tf");
-        example.write("live/web/artifacts.tf", web + reads);
+        example.write("live/web/artifacts.tf", web + queue);
         let mut workspace = open_workspace(example.root());
         let mut analyzer = Analyzer::default();
-        let before = analyzer.update(&mut workspace).0;
+        let previous = analyzer.update(&mut workspace).0;
         Self {
             seed,
             random: Random(seed),
             example,
-            open: BTreeMap::new(),
+            open_documents: BTreeMap::new(),
             workspace,
             analyzer,
-            before,
+            previous,
         }
     }
 
     /// Makes random edits, and compares the snapshot with a fresh analysis after each one.
     fn run(mut self) {
-        for step in 0..full_or(STEPS, 10) {
-            let edit = self.edit();
-            let (snapshot, change) = self.analyzer.update(&mut self.workspace);
+        for step in 0..full_or(EDITS_PER_SEED, 10) {
+            let edit = self.make_random_edit();
+            let (snapshot, diff) = self.analyzer.update(&mut self.workspace);
             let mut fresh = open_workspace(self.example.root());
-            for (path, text) in &self.open {
+            for (path, text) in &self.open_documents {
                 fresh.open_document(path, Source::new(text));
             }
             let fresh = analyze(&mut fresh);
             let context = format!("seed {}, step {step}: {edit}", self.seed);
             assert_eq!(dump(&snapshot), dump(&fresh), "{context}");
-            self.compare(&snapshot, &change, &context);
-            self.before = snapshot;
+            self.assert_diff_is_complete(&snapshot, &diff, &context);
+            self.previous = snapshot;
         }
     }
 
-    /// Checks that `change` accounts for every difference between the previous snapshot and `now`.
-    fn compare(&self, now: &Snapshot, change: &SnapshotDiff, context: &str) {
-        let names = |of: &Snapshot| {
-            of.stacks
+    /// Checks that `diff` accounts for every difference between the previous snapshot and
+    /// `current`.
+    fn assert_diff_is_complete(&self, current: &Snapshot, diff: &SnapshotDiff, context: &str) {
+        let names = |snapshot: &Snapshot| {
+            snapshot
+                .stacks
                 .plan_all()
                 .map(|it| it.name.clone())
                 .collect::<Vec<_>>()
         };
         assert_eq!(
-            change.stack_list_changed,
-            names(&self.before) != names(now),
+            diff.stack_list_changed,
+            names(&self.previous) != names(current),
             "{context}"
         );
-        if change.stack_list_changed {
+        if diff.stack_list_changed {
             return;
         }
-        for (old, new) in self.before.stacks.plan_all().zip(now.stacks.plan_all()) {
+        // The diff lists exactly the stacks that were planned again.
+        for (old, new) in self
+            .previous
+            .stacks
+            .plan_all()
+            .zip(current.stacks.plan_all())
+        {
             let same = old.is_same_plan(new);
             assert_eq!(
                 same,
-                !change.stacks.contains(&new.id),
+                !diff.stacks.contains(&new.id),
                 "{context}: {}",
                 new.name
             );
         }
-        let groups = |of: &Snapshot| -> BTreeSet<String> {
-            of.duplicates().map(|it| format!("{it:?}")).collect()
+        // If the duplicates have changed, the diff lists some shared object.
+        let duplicates = |snapshot: &Snapshot| -> BTreeSet<String> {
+            snapshot.duplicates().map(|it| format!("{it:?}")).collect()
         };
-        let (old, new) = (groups(&self.before), groups(now));
+        let (old, new) = (duplicates(&self.previous), duplicates(current));
         if old != new {
-            assert!(!change.shared.is_empty(), "{context}");
+            assert!(!diff.shared.is_empty(), "{context}");
         }
-        let edges = |of: &Snapshot| of.dependencies().copied().collect::<Vec<_>>();
+        // Dependencies between stacks can only change if some stack was planned again.
+        let edges = |snapshot: &Snapshot| snapshot.dependencies().copied().collect::<Vec<_>>();
         assert!(
-            !change.stacks.is_empty() || edges(&self.before) == edges(now),
+            !diff.stacks.is_empty() || edges(&self.previous) == edges(current),
             "{context}"
         );
     }
 
     /// Makes one random change to the workspace, and describes it for failure messages.
-    fn edit(&mut self) -> String {
+    fn make_random_edit(&mut self) -> String {
         let files = list_files(self.example.root());
         let configuration: Vec<_> = files.iter().filter(|it| is_configuration(it)).collect();
         let states: Vec<_> = files.iter().filter(|it| is_state(it)).collect();
@@ -141,21 +155,23 @@ impl EditSession {
             .unwrap()
             .display()
             .to_string();
+        // Typing is the most common edit, with 6 chances in 13.
         match self.random.below(13) {
             0..=5 => {
-                let text = self.open.get(&path).cloned();
+                let text = self.open_documents.get(&path).cloned();
                 let text = text.unwrap_or_else(|| fs::read_to_string(&path).unwrap());
-                let text = edit_randomly(&mut self.random, &text);
+                let text = mutate_text(&mut self.random, &text);
                 self.workspace.open_document(&path, Source::new(&text));
-                self.open.insert(path, text);
+                self.open_documents.insert(path, text);
                 format!("typing in {name}")
             }
             6 => {
-                let Some(path) = self.open.keys().next().cloned() else {
+                let Some(path) = self.open_documents.keys().next().cloned() else {
                     return "nothing".into();
                 };
-                let text = self.open.remove(&path).unwrap();
-                if self.random.below(2) == 0 {
+                let text = self.open_documents.remove(&path).unwrap();
+                let saves_first = self.random.below(2) == 0;
+                if saves_first {
                     self.write(&path, &text);
                 }
                 self.workspace.close_document(&path);
@@ -163,7 +179,7 @@ impl EditSession {
             }
             7 => {
                 let text = fs::read_to_string(&path).unwrap();
-                let text = edit_randomly(&mut self.random, &text);
+                let text = mutate_text(&mut self.random, &text);
                 self.write(&path, &text);
                 format!("writing {name}")
             }
@@ -183,6 +199,7 @@ impl EditSession {
                     .reload_paths(&BTreeSet::from([directory, to]));
                 format!("moving the directory of {name}")
             }
+            // Overwrite one state file with another, so that two stacks manage the same objects.
             10 if !states.is_empty() => {
                 let from = states[self.random.below(states.len())].clone();
                 let to = states[self.random.below(states.len())].clone();
@@ -191,16 +208,17 @@ impl EditSession {
                     // Truncate the state first. That step isn't compared, because an updated
                     // workspace keeps the last readable state, which a fresh one has never seen.
                     self.write(&to, &text[..text.len() / 2]);
-                    self.before = self.analyzer.update(&mut self.workspace).0;
+                    self.previous = self.analyzer.update(&mut self.workspace).0;
                 }
                 let text = match self.random.below(3) {
                     0 => text.replacen("emulator", "other", 1),
                     _ => text,
                 };
                 self.write(&to, &text);
-                format!("another state in {}", to.display())
+                format!("replacing the state {}", to.display())
             }
             11 => {
+                // A workspace variable, a stack variable, a syntax error, and no settings.
                 let settings = [
                     "variables = { realm = \"of-settings\" }\n",
                     indoc! {r#"
@@ -213,12 +231,12 @@ impl EditSession {
                 ];
                 let settings = settings[self.random.below(settings.len())];
                 self.write(&self.example.path("gantrycd.hcl"), settings);
-                "another workspace file".into()
+                "rewriting gantrycd.hcl".into()
             }
             _ => {
                 let realm = format!("realm-{}", self.random.below(5));
                 self.write(&self.example.path("live/web/realm.txt"), &realm);
-                "another file that is read by an expression".into()
+                "rewriting realm.txt".into()
             }
         }
     }
@@ -289,6 +307,8 @@ fn dump(snapshot: &Snapshot) -> String {
     out
 }
 
+/// Renders a stack's resource instances (*rows*), resource blocks and provider blocks. The values
+/// needn't be readable, since the text is only compared.
 fn dump_stack(out: &mut String, snapshot: &Snapshot, stack: &Stack) {
     _ = writeln!(
         out,
@@ -305,18 +325,18 @@ fn dump_stack(out: &mut String, snapshot: &Snapshot, stack: &Stack) {
             .refactoring_block
             .as_ref()
             .map(|it| it.block().header);
-        let claims = (
+        let details = (
             &it.claim,
             &it.change,
             &it.lookup,
             &it.extras.moved_to,
             it.resource_id,
         );
-        let (place, group) = (snapshot.location(row), snapshot.duplicate_of(row));
+        let (location, group) = (snapshot.location(row), snapshot.duplicate_of(row));
         let address = snapshot.address(row);
         _ = writeln!(
             out,
-            "  {address} {claims:?} {refactoring:?} {place:?} {group:?}"
+            "  {address} {details:?} {refactoring:?} {location:?} {group:?}"
         );
         _ = writeln!(out, "    {:?}", snapshot.dependencies_on(row));
     }
@@ -334,10 +354,12 @@ fn dump_stack(out: &mut String, snapshot: &Snapshot, stack: &Stack) {
 }
 
 /// Returns `text` with one random line deleted, shortened or changed, or with a snippet inserted.
-fn edit_randomly(random: &mut Random, text: &str) -> String {
+fn mutate_text(random: &mut Random, text: &str) -> String {
     let lines: Vec<&str> = text.split_inclusive('\n').collect();
     let at = random.below(lines.len().max(1));
     let mut lines: Vec<String> = lines.into_iter().map(Into::into).collect();
+    // These affect identities, modules, dependencies and backends. The last three upset the syntax
+    // or shift the lines.
     let snippets = [
         "# gantrycd:resource-identity: ignore=true\n",
         "  \"gantrycd:resource-identity-realm\" = \"typed\"\n",

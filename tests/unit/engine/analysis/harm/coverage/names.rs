@@ -1,21 +1,40 @@
-//! Tests that a resource's name is only assumed to match the state when there is proof. Otherwise,
-//! the prediction is marked as uncertain.
+//! Tests predicting whether an existing SNS topic keeps its name or is replaced. The name is only
+//! assumed to match the state when there is proof. Otherwise the prediction is uncertain, and the
+//! topic is reported as not checked.
 
 use gantrycd_plan::Action;
 use gantrycd_plan::Action::{Keep, Replace};
 use gantrycd_support::fixture::Fixture;
 use indoc::formatdoc;
 
-/// The name is known to be unchanged.
-const SAME: (Action, bool) = (Keep, false);
-/// The name is known to change, which forces replacement.
-const DIFFERS: (Action, bool) = (Replace, false);
-/// The name may have changed.
-const UNKNOWN: (Action, bool) = (Keep, true);
+/// What the next apply is expected to do with the topic.
+#[derive(Clone, Copy, PartialEq, Debug)]
+struct Prediction {
+    action: Action,
+    is_uncertain: bool,
+}
 
-/// Returns the predicted action for a topic with the arguments in `body`, and whether that
-/// prediction is uncertain. `recorded` is the topic's name in the state.
-fn compare(recorded: &str, body: &str) -> (Action, bool) {
+/// The name is known to be unchanged.
+const SAME: Prediction = Prediction {
+    action: Keep,
+    is_uncertain: false,
+};
+/// The name is known to change, which forces replacement.
+const DIFFERS: Prediction = Prediction {
+    action: Replace,
+    is_uncertain: false,
+};
+/// The name may have changed.
+const UNKNOWN: Prediction = Prediction {
+    action: Keep,
+    is_uncertain: true,
+};
+
+/// Predicts the next apply for a topic with the arguments in `body`. The fixture's other blocks are
+/// there for `body` to refer to.
+///
+/// Each `#- path` line starts a file, and the state has one line per resource instance.
+fn predict(name_in_state: &str, body: &str) -> Prediction {
     let text = formatdoc! {r#"
         #- a/main.tf
         resource "aws_sns_topic" "t" {{
@@ -44,14 +63,14 @@ fn compare(recorded: &str, body: &str) -> (Action, bool) {
         variable "in" {{}}
         output "out" {{ value = try(var.in.bucket, "") }}
         #- a/terraform.tfstate
-        aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:{recorded}
+        aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:{name_in_state}
         aws_s3_bucket.b["orders"] arn=arn:aws:s3:::orders
         aws_s3_bucket.b["sales"] arn=arn:aws:s3:::sales
         aws_s3_bucket.renamed arn=arn:aws:s3:::old
         data.aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/orders
     "#};
     let snapshot = Fixture::new(&text).snapshot();
-    let row = snapshot
+    let topic = snapshot
         .stacks
         .plan_at(0)
         .rows
@@ -59,28 +78,36 @@ fn compare(recorded: &str, body: &str) -> (Action, bool) {
         .iter()
         .find(|row| row.address.name == "t")
         .unwrap();
-    (row.change.action, row.extras.uncertainty.is_some())
+    Prediction {
+        action: topic.change.action,
+        is_uncertain: topic.extras.uncertainty.is_some(),
+    }
 }
 
 #[test]
-fn computed_name_is_uncertain_unless_the_state_confirms_its_value() {
-    for (recorded, name, expected) in [
+fn topic_name_from_an_expression_is_uncertain_unless_it_provably_matches_or_differs() {
+    for (name_in_state, name, expected) in [
+        // The expression evaluates to the name in the state, or is null and so leaves it alone.
         ("orders", "var.name", SAME),
         ("orders", "null", SAME),
         ("orders", r#"sensitive("orders")"#, SAME),
         ("orders", r#"aws_s3_bucket.b["orders"].id"#, SAME),
         ("orders", "module.m.out", SAME),
         ("orders-events", r#""${local.ids.bucket}-events""#, SAME),
+        // A value that is sensitive, or comes from another resource's state, can confirm the name.
+        // A mismatch isn't taken as proof of a change, though.
         ("orders-events", "local.ids.bucket", UNKNOWN),
         ("orders", r#"sensitive("sales")"#, UNKNOWN),
         ("orders", r#"aws_s3_bucket.b["sales"].id"#, UNKNOWN),
+        // The bucket is being renamed from `old` to `new`, and the topic follows it.
         ("old", "aws_s3_bucket.renamed.id", DIFFERS),
+        // At least part of the value can't be known before the apply.
         ("orders", "local.ids.other", UNKNOWN),
         ("orders", "data.aws_ssm_parameter.p.value", UNKNOWN),
         ("orders", r#""${local.ids.bucket}${timestamp()}""#, UNKNOWN),
     ] {
         assert_eq!(
-            compare(recorded, &format!("name = {name}")),
+            predict(name_in_state, &format!("name = {name}")),
             expected,
             "{name}"
         );
@@ -88,17 +115,21 @@ fn computed_name_is_uncertain_unless_the_state_confirms_its_value() {
 }
 
 #[test]
-fn name_prefix_forces_replacement_unless_the_name_was_generated_from_it() {
+fn name_prefix_that_does_not_match_the_existing_name_forces_replacement() {
+    // The provider generates a name by appending a timestamp and a counter to the prefix.
     let generated = "orders-20260101120000000000000001";
-    for (recorded, prefix, expected) in [
+    for (name_in_state, prefix, expected) in [
         (generated, r#""orders-""#, SAME),
         (generated, r#""${var.name}-""#, SAME),
+        // Without the hyphen, this is a different prefix.
         (generated, r#""orders""#, DIFFERS),
         (generated, "var.unset", UNKNOWN),
         ("orders", "null", SAME),
+        // The name `orders` has no generated suffix, so it can't have come from any prefix.
         ("orders", r#""orders""#, DIFFERS),
         ("orders", r#""billing-""#, DIFFERS),
         ("orders", r#""billing-${var.unset}""#, DIFFERS),
+        // Terraform ignores the new prefix.
         (
             "orders",
             "\"billing-\"\nlifecycle { ignore_changes = [name_prefix] }",
@@ -106,7 +137,7 @@ fn name_prefix_forces_replacement_unless_the_name_was_generated_from_it() {
         ),
     ] {
         assert_eq!(
-            compare(recorded, &format!("name_prefix = {prefix}")),
+            predict(name_in_state, &format!("name_prefix = {prefix}")),
             expected,
             "{prefix}"
         );
@@ -114,14 +145,15 @@ fn name_prefix_forces_replacement_unless_the_name_was_generated_from_it() {
 }
 
 #[test]
-fn changed_name_is_detected_despite_an_unknown_provider_or_region() {
-    for (name, placement, expected) in [
+fn renamed_topic_is_replaced_despite_an_unknown_provider_or_region() {
+    // An unknown region could move the topic, so an unchanged name is uncertain in that case.
+    for (name, unknown_argument, expected) in [
         ("orders", "provider = aws.each[var.unset]", SAME),
         ("sales", "provider = aws.each[var.unset]", DIFFERS),
         ("orders", "region = var.unset", UNKNOWN),
         ("sales", "region = var.unset", DIFFERS),
     ] {
-        let body = format!("name = \"{name}\"\n{placement}");
-        assert_eq!(compare("orders", &body), expected, "{body}");
+        let body = format!("name = \"{name}\"\n{unknown_argument}");
+        assert_eq!(predict("orders", &body), expected, "{body}");
     }
 }

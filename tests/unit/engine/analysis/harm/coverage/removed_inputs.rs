@@ -1,5 +1,8 @@
-//! Deletes or corrupts one file at a time in a workspace with a breaking change. Either the finding
-//! must remain, or the coverage report must list a gap that explains what couldn't be checked.
+//! Tests that a missing or corrupt file never hides a problem silently.
+//!
+//! The test builds workspaces in which stack `a` breaks stack `b`, and then deletes or corrupts one
+//! file at a time. Either the finding must remain, or the coverage report must list a *gap* that
+//! explains what couldn't be checked.
 
 use std::collections::BTreeMap;
 use std::time::SystemTime;
@@ -15,103 +18,146 @@ use indoc::{formatdoc, indoc};
 /// The contents of a workspace's files, by path.
 type Files = BTreeMap<String, String>;
 
-/// One stack: a block that uses `var.name`, the value of that variable, and the stack's state.
-type StackSpec = (&'static str, &'static str, &'static str);
+/// A workspace in which stack `a` is about to break stack `b`.
+struct BreakingChange {
+    /// The code of the expected finding.
+    code: &'static str,
+    /// Stack `a`.
+    cause: StackSpec,
+    /// Stack `b`.
+    affected: StackSpec,
+}
+
+/// The parts of a stack that vary between the cases.
+#[derive(Clone, Copy)]
+struct StackSpec {
+    /// HCL that uses `var.name`.
+    block: &'static str,
+    /// The value of `var.name`, which is set in `terraform.tfvars`.
+    name: &'static str,
+    /// The block's entry in the state, if any: an address, followed by attributes as `arn=…` or
+    /// `.ATTRIBUTE=…`.
+    state: &'static str,
+}
 
 const TOPIC: &str = indoc! {r#"
     resource "aws_sns_topic" "x" {
       name = var.name
     }
 "#};
-const TOPIC_ROW: &str = "aws_sns_topic.x arn=arn:aws:sns:eu-west-1:111122223333:pages";
-const ZONE_ROW: &str = "aws_route53_zone.x[0] arn=arn:aws:route53:::hostedzone/Z01";
+const TOPIC_STATE: &str = "aws_sns_topic.x arn=arn:aws:sns:eu-west-1:111122223333:pages";
+const ZONE_STATE: &str = "aws_route53_zone.x[0] arn=arn:aws:route53:::hostedzone/Z01";
 
-/// Each case is the expected finding code, the stack `a` that causes it, and the affected stack
-/// `b`.
-const BREAKING_CHANGES: &[(&str, StackSpec, StackSpec)] = &[
-    (
-        "breaks-reader",
-        (TOPIC, "alerts", TOPIC_ROW),
-        (
-            indoc! {r#"
+const BREAKING_CHANGES: &[BreakingChange] = &[
+    // `a` renames the topic `pages`, which `b` looks up.
+    BreakingChange {
+        code: "breaks-reader",
+        cause: StackSpec {
+            block: TOPIC,
+            name: "alerts",
+            state: TOPIC_STATE,
+        },
+        affected: StackSpec {
+            block: indoc! {r#"
                 data "aws_sns_topic" "x" {
                   name = var.name
                 }
             "#},
-            "pages",
-            "data.aws_sns_topic.x arn=arn:aws:sns:eu-west-1:111122223333:pages",
-        ),
-    ),
-    (
-        "duplicate-identity",
-        (TOPIC, "alerts", TOPIC_ROW),
-        (TOPIC, "pages", TOPIC_ROW),
-    ),
-    (
-        "duplicate-identity",
-        (TOPIC, "pages", ""),
-        (TOPIC, "pages", TOPIC_ROW),
-    ),
-    (
-        "destroys-parent",
-        (
-            indoc! {r#"
+            name: "pages",
+            state: "data.aws_sns_topic.x arn=arn:aws:sns:eu-west-1:111122223333:pages",
+        },
+    },
+    // `a` renames a topic that `b` also manages.
+    BreakingChange {
+        code: "duplicate-identity",
+        cause: StackSpec {
+            block: TOPIC,
+            name: "alerts",
+            state: TOPIC_STATE,
+        },
+        affected: StackSpec {
+            block: TOPIC,
+            name: "pages",
+            state: TOPIC_STATE,
+        },
+    },
+    // `a` creates a topic that `b` already manages.
+    BreakingChange {
+        code: "duplicate-identity",
+        cause: StackSpec {
+            block: TOPIC,
+            name: "pages",
+            state: "",
+        },
+        affected: StackSpec {
+            block: TOPIC,
+            name: "pages",
+            state: TOPIC_STATE,
+        },
+    },
+    // `a` destroys a DNS zone in which `b` has a record.
+    BreakingChange {
+        code: "destroys-parent",
+        cause: StackSpec {
+            block: indoc! {r#"
                 resource "aws_route53_zone" "x" {
                   count = var.name == "on" ? 1 : 0
                 }
             "#},
-            "off",
-            ZONE_ROW,
-        ),
-        (
-            indoc! {r#"
+            name: "off",
+            state: ZONE_STATE,
+        },
+        affected: StackSpec {
+            block: indoc! {r#"
                 resource "aws_route53_record" "x" {
                   zone_id = var.name
                 }
             "#},
-            "Z01",
-            "aws_route53_record.x .zone_id=Z01",
-        ),
-    ),
-    (
-        "exclusive-list",
-        (
-            indoc! {r#"
+            name: "Z01",
+            state: "aws_route53_record.x .zone_id=Z01",
+        },
+    },
+    // `a` sets all the members of a role, which removes the one that `b` adds.
+    BreakingChange {
+        code: "exclusive-list",
+        cause: StackSpec {
+            block: indoc! {r#"
                 resource "google_project_iam_binding" "x" {
                   project = "shop-prod"
                   role = "roles/viewer"
                   members = [var.name]
                 }
             "#},
-            "group:dba@shop.example",
-            "google_project_iam_binding.x .project=shop-prod .role=roles/viewer",
-        ),
-        (
-            indoc! {r#"
+            name: "group:dba@shop.example",
+            state: "google_project_iam_binding.x .project=shop-prod .role=roles/viewer",
+        },
+        affected: StackSpec {
+            block: indoc! {r#"
                 resource "google_project_iam_member" "x" {
                   project = "shop-prod"
                   role = "roles/viewer"
                   member = var.name
                 }
             "#},
-            "group:web@shop.example",
-            "google_project_iam_member.x .project=shop-prod .role=roles/viewer \
-             .member=group:web@shop.example",
-        ),
-    ),
-    (
-        "breaks-reader",
-        (
-            indoc! {r#"
+            name: "group:web@shop.example",
+            state: "google_project_iam_member.x .project=shop-prod .role=roles/viewer \
+                    .member=group:web@shop.example",
+        },
+    },
+    // `a` renames the output `old`, which `b` reads.
+    BreakingChange {
+        code: "breaks-reader",
+        cause: StackSpec {
+            block: indoc! {r#"
                 output "new" {
                   value = var.name
                 }
             "#},
-            "x",
-            "output.old",
-        ),
-        (
-            indoc! {r#"
+            name: "x",
+            state: "output.old",
+        },
+        affected: StackSpec {
+            block: indoc! {r#"
                 data "terraform_remote_state" "x" {
                   backend = "local"
                   config = { path = var.name }
@@ -120,10 +166,10 @@ const BREAKING_CHANGES: &[(&str, StackSpec, StackSpec)] = &[
                   value = data.terraform_remote_state.x.outputs.old
                 }
             "#},
-            "../a/terraform.tfstate",
-            "",
-        ),
-    ),
+            name: "../a/terraform.tfstate",
+            state: "",
+        },
+    },
 ];
 
 /// Where a stack's block is declared: in the root module, a local module or a downloaded module.
@@ -134,10 +180,11 @@ enum BlockLocation {
     Installed,
 }
 
+/// Adds a stack's configuration, variable file and state to `files`, under the directory `stack`.
 fn add_stack(
     files: &mut Files,
     stack: &str,
-    (block, value, rows): StackSpec,
+    StackSpec { block, name, state }: StackSpec,
     location: BlockLocation,
 ) {
     let variable = "variable \"name\" {}\n";
@@ -171,14 +218,17 @@ fn add_stack(
             }}
             {variable}"#},
     );
-    add("terraform.tfvars", format!("name = \"{value}\"\n"));
-    let prefix = module
-        .filter(|_| !rows.is_empty())
-        .map_or("", |_| "module.m.");
+    add("terraform.tfvars", format!("name = \"{name}\"\n"));
+    let prefix = if module.is_some() && !state.is_empty() {
+        "module.m."
+    } else {
+        ""
+    };
+    // The unrelated `random_id` keeps the state from being empty.
     add(
         "terraform.tfstate",
         format!(
-            "{prefix}{rows}\nrandom_id.other provider=registry.terraform.io/hashicorp/random\n"
+            "{prefix}{state}\nrandom_id.other provider=registry.terraform.io/hashicorp/random\n"
         ),
     );
     if let Some(module) = module {
@@ -193,35 +243,50 @@ fn add_stack(
     }
 }
 
-/// Lists the ways to damage one file. Each is the file's path, its new content (`None` to delete
-/// it), and the reasons that the coverage report may give for the resulting gap.
-fn list_damaged_files(files: &Files) -> Vec<(&str, Option<String>, &'static [GapReason])> {
+/// One way to delete or corrupt one file.
+struct Damage<'a> {
+    path: &'a str,
+    /// The file's new contents, or `None` to delete it.
+    contents: Option<String>,
+    /// The reason that the coverage report must give if this hides the finding.
+    reason: GapReason,
+}
+
+fn list_damages(files: &Files) -> Vec<Damage<'_>> {
     use GapReason::*;
-    let mut losses: Vec<(_, _, &[_])> = Vec::new();
+    let mut damages = Vec::new();
     for (path, text) in files {
-        let path = path.as_str();
+        let mut add = |contents, reason| {
+            damages.push(Damage {
+                path,
+                contents,
+                reason,
+            })
+        };
         if path.contains("/.terraform/") {
-            losses.push((path, None, &[ModuleNotInstalled]));
+            add(None, ModuleNotInstalled);
         } else if path.ends_with("/m/main.tf") {
-            losses.push((path, None, &[ModuleNotFound]));
+            add(None, ModuleNotFound);
         } else if path.ends_with(".tfstate") {
-            losses.push((path, None, &[NoState]));
-            losses.push((path, Some(r#"{"version": 4,"#.to_owned()), &[NoState]));
+            add(None, NoState);
+            add(Some(r#"{"version": 4,"#.to_owned()), NoState);
         } else if path.ends_with(".tfvars") {
-            losses.push((path, None, &[UnknownValue]));
-            losses.push((path, Some("name = \"\n".to_owned()), &[UnknownValue]));
+            add(None, UnknownValue);
+            add(Some("name = \"\n".to_owned()), UnknownValue);
         }
         if path.ends_with(".tf") {
+            // Introduce a syntax error: a missing brace, a doubled `=` or a stray quote.
             for (old, new) in [("}\n", "\n"), (" = ", " = = "), (" {", " \"{")] {
-                losses.push((path, Some(text.replacen(old, new, 1)), &[UnreadableFile]));
+                add(Some(text.replacen(old, new, 1)), UnreadableFile);
             }
         }
     }
-    losses
+    damages
 }
 
 /// Returns whether `code` is reported as a warning or error, along with the coverage report.
 fn analyze(files: &Files, code: &str) -> (bool, Coverage) {
+    // In a fixture, each `#- path` line starts a file.
     let text = String::from_iter(
         files
             .iter()
@@ -230,7 +295,9 @@ fn analyze(files: &Files, code: &str) -> (bool, Coverage) {
     let fixture = Fixture::new(&text);
     let snapshot = fixture.snapshot();
     let findings = checks::run(&snapshot, &Default::default());
-    let is_found = (findings.iter()).any(|it| it.code == code && it.severity >= Severity::Warning);
+    let is_found = findings
+        .iter()
+        .any(|it| it.code == code && it.severity >= Severity::Warning);
     (
         is_found,
         count_coverage(&snapshot, &Default::default(), SystemTime::now()),
@@ -239,52 +306,67 @@ fn analyze(files: &Files, code: &str) -> (bool, Coverage) {
 
 #[test]
 fn missing_or_broken_file_never_hides_a_finding_silently() {
-    let (mut silent, mut gaps) = (Vec::new(), 0);
-    for &(code, cause, consumer) in BREAKING_CHANGES.iter().step_by(full_or(1, 8)) {
+    let mut hidden_count = 0;
+    let mut hidden_silently = Vec::new();
+    // Only the first case runs unless `GANTRYCD_SLOW_TESTS` is set.
+    for &BreakingChange {
+        code,
+        cause,
+        affected,
+    } in BREAKING_CHANGES.iter().step_by(full_or(1, 8))
+    {
         for location in [
             BlockLocation::Root,
             BlockLocation::Local,
             BlockLocation::Installed,
         ] {
-            let mut files = Files::new();
             // Only the outputs of a root module are in the state.
-            let is_output = cause.0.starts_with("output");
-            add_stack(
-                &mut files,
-                "a",
-                cause,
-                if is_output {
-                    BlockLocation::Root
-                } else {
-                    location
-                },
-            );
-            add_stack(&mut files, "b", consumer, location);
+            let cause_location = if cause.block.starts_with("output") {
+                BlockLocation::Root
+            } else {
+                location
+            };
+            let mut files = Files::new();
+            add_stack(&mut files, "a", cause, cause_location);
+            add_stack(&mut files, "b", affected, location);
+
+            // With all files intact, the problem is found and everything is checked.
             let (is_found, coverage) = analyze(&files, code);
             assert!(is_found, "{code} in {files:#?}");
             assert_eq!(coverage.gaps, [], "{files:#?}");
-            for (path, text, reasons) in list_damaged_files(&files) {
-                let mut rest = files.clone();
-                rest.remove(path);
-                rest.extend(text.clone().map(|text| (path.to_owned(), text)));
-                let (is_found, coverage) = analyze(&rest, code);
-                // The first letter of the path is the name of the file's stack.
-                let is_named = coverage.gaps.iter().any(|gap| {
-                    reasons.contains(&gap.reason)
-                        && gap.stacks.iter().any(|it| it.name() == &path[..1])
+
+            for Damage {
+                path,
+                contents,
+                reason,
+            } in list_damages(&files)
+            {
+                let mut damaged = files.clone();
+                match &contents {
+                    Some(contents) => damaged.insert(path.to_owned(), contents.clone()),
+                    None => damaged.remove(path),
+                };
+                let (is_found, coverage) = analyze(&damaged, code);
+                if is_found {
+                    continue;
+                }
+                hidden_count += 1;
+                let (stack, _) = path.split_once('/').unwrap();
+                let is_explained = coverage.gaps.iter().any(|gap| {
+                    gap.reason == reason && gap.stacks.iter().any(|it| it.name() == stack)
                 });
-                gaps += usize::from(!is_found);
-                if !is_found && !is_named {
-                    silent.push(format!(
-                        "{code}, {location:?}: {path} = {text:?}: {coverage:?}"
+                if !is_explained {
+                    hidden_silently.push(format!(
+                        "{code}, {location:?}: {path} = {contents:?}: {coverage:?}"
                     ));
                 }
             }
         }
     }
-    assert!(silent.is_empty(), "{}", silent.join("\n"));
+    assert!(hidden_silently.is_empty(), "{}", hidden_silently.join("\n"));
+    // The test proves nothing unless the damage often does hide the finding.
     assert!(
-        gaps > full_or(100, 0),
-        "only {gaps} damaged files hid a finding"
+        hidden_count > full_or(100, 0),
+        "only {hidden_count} damaged files hid a finding"
     );
 }

@@ -1,6 +1,9 @@
-//! Adds the same block to two stacks, for every resource type of AWS, Azure and Google Cloud. If
-//! the resource is reported as compared, it must produce a finding, unless the provider tables
-//! explain why a second one is harmless.
+//! Tests that the coverage report never overstates what was checked, for every resource type of
+//! AWS, Azure and Google Cloud.
+//!
+//! Two stacks declare identical resources, one of each type. Each resource that the report counts
+//! as compared with other stacks must then be part of a finding, unless the provider tables in
+//! `src/identity` say that a second one is harmless.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::read_to_string;
@@ -44,6 +47,7 @@ fn list_types(provider: &str) -> BTreeSet<String> {
     let text = ["replaces.json", "replaces_by_version.json", "types.json"]
         .map(|it| read_to_string(directory.join(it)).unwrap())
         .concat();
+    // Each entry of a table is on its own line, which starts with the quoted name of the type.
     let lines = text.lines();
     let names = lines.filter_map(|line| Some(line.strip_prefix('"')?.split_once('"')?.0));
     names
@@ -53,18 +57,22 @@ fn list_types(provider: &str) -> BTreeSet<String> {
 }
 
 /// Returns a resource block that sets every argument that identifies the object to `value`.
-fn write_block(resource_type: &str, value: &str) -> String {
-    let in_keys = OverlapType::find(resource_type)
+fn resource_block(resource_type: &str, value: &str) -> String {
+    // Besides the arguments that make up the ID, set those that say which setting or list of
+    // another object the resource manages, since resources can also overlap there.
+    let overlap_arguments = OverlapType::find(resource_type)
         .into_iter()
         .flat_map(|it| it.naming_attributes());
     let paths = ResourceType::find(resource_type)
         .used_arguments()
-        .chain(in_keys);
+        .chain(overlap_arguments);
     let mut lines = BTreeMap::new();
     for path in paths.filter(|path| !SET_BY_PROVIDER.contains(path)) {
+        // A path such as `a.b` becomes `a { b = "…" }`.
         let mut names = path.rsplit('.');
         let innermost = format!("{} = \"{value}\"\n", names.next().unwrap());
         let line = names.fold(innermost, |body, block| format!("{block} {{\n{body}}}\n"));
+        // Keep one entry per top-level name, so that no argument or block is repeated.
         lines.insert(path.split('.').next(), line);
     }
     let body = String::from_iter(lines.into_values());
@@ -78,22 +86,24 @@ fn duplicate_of_any_resource_type_is_reported_unless_harmless_or_unchecked() {
         let blocks = types
             .iter()
             .enumerate()
-            .map(|(at, name)| write_block(name, &format!("value{at}")));
-        let code = formatdoc! {r#"
+            .map(|(at, name)| resource_block(name, &format!("value{at}")));
+        let configuration = formatdoc! {r#"
             provider "{provider}" {{
               {arguments}
             }}
             {}"#, String::from_iter(blocks)};
-        // The output only serves to give each stack a state.
+        // Each `#- path` line starts a file. The states contain just an output, so all the
+        // resources are new.
         let text = ["a", "b"].map(|it| {
             formatdoc! {"
                 #- {it}/terraform.tfstate
                 output.x
                 #- {it}/main.tf
-                {code}"}
+                {configuration}"}
         });
         let snapshot = Fixture::new(&text.concat()).snapshot();
 
+        // Collect the resource instances (*rows*) on either side of any conflict.
         let mut reported = BTreeSet::new();
         for finding in checks::run(&snapshot, &Default::default()) {
             let conflict = finding.conflict.iter();
@@ -104,32 +114,37 @@ fn duplicate_of_any_resource_type_is_reported_unless_harmless_or_unchecked() {
                     .filter_map(|it| it.row()),
             );
         }
-        let (stack, mut silent) = (snapshot.stacks.plan_at(1), Vec::new());
+
+        // The stacks are identical, so it's enough to look at the second one.
+        let stack = snapshot.stacks.plan_at(1);
+        let mut missed = Vec::new();
         for row in stack.rows.indices() {
             let resource_type = &stack.address(row).resource_type;
-            // Identical authoritative lists don't conflict, and a shared setting is harmless until
-            // one stack removes it.
-            let has_reason = ResourceType::find(resource_type).second_resource.is_some()
+            // A duplicate is harmless if the table says so (`second_resource`), if both stacks set
+            // an authoritative list to the same entries, or if stacks can share the setting until
+            // one of them destroys it.
+            let is_harmless = ResourceType::find(resource_type).second_resource.is_some()
                 || overlap_uses_of_row(&stack.overlap_uses, row)
                     .iter()
                     .any(|used| {
                         used.role() == OverlapRole::List && used.rule().clears
                             || used.effect == OverlapEffect::Shares
                     });
-            if stack.row_coverage(row, &snapshot.registry) == ResourceCoverage::Compared
-                && !reported.contains(&RowRef {
-                    stack: stack.id,
-                    row,
-                })
-                && !has_reason
-            {
-                silent.push(resource_type.clone());
+            let is_compared =
+                stack.row_coverage(row, &snapshot.registry) == ResourceCoverage::Compared;
+            let is_reported = reported.contains(&RowRef {
+                stack: stack.id,
+                row,
+            });
+            if is_compared && !is_reported && !is_harmless {
+                missed.push(resource_type.clone());
             }
         }
-        assert!(silent.is_empty(), "{silent:?}");
+        assert!(missed.is_empty(), "compared but not reported: {missed:?}");
+        // Guard against passing vacuously. `reported` includes each duplicate once per stack.
         assert!(
             types.len() > 900 && reported.len() > 600,
-            "{provider}: {} of {}",
+            "{provider}: only {} of {} types were reported",
             reported.len() / 2,
             types.len()
         );

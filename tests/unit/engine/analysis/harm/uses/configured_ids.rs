@@ -1,13 +1,17 @@
-//! Tests when an unknown value in a new block is listed as unchecked, because it could refer to an
-//! object that another stack is about to remove.
+//! Tests when an unknown argument in a new block is listed as unchecked, because it could refer to
+//! an object that another stack is about to remove.
 
 use gantrycd_analysis::internals::find_unknown_uses;
 use gantrycd_inputs::project::StackId;
 use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
-/// Stack `a` has the topic `sales`, which is replaced if `NAME` is anything else. The test appends
-/// a block to `b/main.tf`.
+/// Stack `a` has the topic `sales`, which is replaced if the test sets `NAME` to anything else.
+/// Stack `b` has some unknown values, and the test appends a new block to its `main.tf`.
+///
+/// Each `#- path` line starts a file, and a state has one line per resource instance. `aws_x` is a
+/// made-up type without tags (`untaggable`). `aws_x.old` already exists, so its own unknown
+/// argument is never listed.
 const STACKS: &str = indoc! {r#"
     #- a/main.tf
     resource "aws_sns_topic" "t" { name = "NAME" }
@@ -25,6 +29,7 @@ const STACKS: &str = indoc! {r#"
 #[test]
 fn unknown_argument_that_could_name_a_removed_object_is_listed_as_unchecked() {
     for (block, is_unchecked) in [
+        // Each of these values could turn out to be the topic's ARN or name.
         (r#"resource "aws_x" "n" { topic = var.x }"#, true),
         (
             r#"resource "aws_x" "n" { topic = "arn:aws:sns:${var.x}" }"#,
@@ -35,6 +40,7 @@ fn unknown_argument_that_could_name_a_removed_object_is_listed_as_unchecked() {
             true,
         ),
         (r#"data "aws_sns_topic" "n" { name = var.x }"#, true),
+        // The known suffix, the type and the known service each rule out the topic.
         (
             r#"data "aws_sns_topic" "n" { name = "${var.x}-orders" }"#,
             false,
@@ -44,17 +50,23 @@ fn unknown_argument_that_could_name_a_removed_object_is_listed_as_unchecked() {
             r#"resource "aws_x" "n" { topic = "arn:aws:sqs:${var.x}" }"#,
             false,
         ),
+        // Neither another resource's own ARN nor a number can be the topic's ARN.
         (r#"resource "aws_x" "n" { topic = aws_x.old.arn }"#, false),
         (r#"resource "aws_x" "n" { size = var.size }"#, false),
+        // A description doesn't refer to an object, but an event pattern may contain an ARN.
         (r#"resource "aws_x" "n" { description = var.x }"#, false),
         (r#"resource "aws_x" "n" { event_pattern = var.x }"#, true),
+        // A location is one of a fixed set of values.
         (r#"resource "aws_x" "n" { location = var.x }"#, false),
+        // A resource from another provider isn't expected to refer to an AWS topic.
         (r#"resource "google_x" "n" { topic = var.x }"#, false),
     ] {
-        for (name, expected) in [("other", is_unchecked), ("sales", false)] {
+        // Nothing is listed if the topic keeps its name, since no object is removed then.
+        for (name, is_listed) in [("other", is_unchecked), ("sales", false)] {
             let fixture = Fixture::new(&format!("{}{block}\n", STACKS.replace("NAME", name)));
             let count = find_unknown_uses(&fixture.snapshot(), StackId::new("b")).len();
-            assert_eq!(count, usize::from(expected), "{name}: {block}");
+            let expected_count = if is_listed { 1 } else { 0 };
+            assert_eq!(count, expected_count, "{name}: {block}");
         }
     }
 }
