@@ -1,5 +1,6 @@
-//! Creates test workspaces in temporary directories, either empty or copied from a directory such
-//! as `tests/example`.
+//! Creates test workspaces (directories of Terraform stacks) in temporary directories. They either
+//! start empty, or as a copy of a directory such as `tests/example`, the workspace shown in the
+//! README.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -10,7 +11,8 @@ use tempfile::TempDir;
 
 use super::paths;
 
-/// A workspace in a temporary directory, which is deleted on drop.
+/// Any test workspace in a temporary directory, which is deleted on drop. Methods take file paths
+/// relative to its root.
 pub struct Example {
     root: PathBuf,
     _directory: TempDir,
@@ -27,7 +29,7 @@ impl Example {
     /// Copies `directory` to a temporary location, where this repository's `.git` can't affect it.
     pub fn copy_of(directory: &Path) -> Self {
         let example = Self::empty();
-        copy(directory, &example.root);
+        copy_recursively(directory, &example.root);
         example
     }
 
@@ -72,7 +74,8 @@ impl Example {
     /// Creates an empty workspace.
     pub fn empty() -> Self {
         let directory = tempfile::tempdir().unwrap();
-        // The temporary directory may be behind a symlink, which the server and editors resolve.
+        // The temporary directory may be behind a symlink, which the language server and editors
+        // resolve.
         let root = canonical_path(directory.path()).unwrap();
         Self {
             root,
@@ -82,7 +85,7 @@ impl Example {
 
     /// Copies the files to a directory that outlives this workspace.
     pub fn copy_to(&self, directory: &Path) {
-        copy(&self.root, directory);
+        copy_recursively(&self.root, directory);
     }
 
     pub fn root(&self) -> &Path {
@@ -121,13 +124,13 @@ pub fn original() -> PathBuf {
     paths::repository().join("tests/example")
 }
 
-fn copy(from: &Path, to: &Path) {
+fn copy_recursively(from: &Path, to: &Path) {
     fs::create_dir_all(to).unwrap();
     for entry in fs::read_dir(from).unwrap() {
         let entry = entry.unwrap();
         let to = to.join(entry.file_name());
         if entry.file_type().unwrap().is_dir() {
-            copy(&entry.path(), &to)
+            copy_recursively(&entry.path(), &to)
         } else {
             fs::copy(entry.path(), to).unwrap();
         }

@@ -1,4 +1,5 @@
-//! Builds test workspaces from a compact text format.
+//! Builds test workspaces from a compact text format, and provides the assertions that most tests
+//! run on them, such as [`check`], [`check_action`] and [`hover`].
 //!
 //! A fixture is one string containing several files, each introduced by a `#- path` line. A
 //! `^^^ code: text` line below a line of code expects a finding at the marked columns, with `text`
@@ -22,7 +23,7 @@
 //!
 //! - `arn=…` and `catalog=…` set the attributes `arn` and `catalog_id`.
 //! - `id=…` and `realm=…` set the resource's own identity and realm tags, and `tag:KEY=…` sets any
-//!   other tag.
+//!   other tag. Note that `id=…` is a tag, whereas `.id=…` sets the attribute `id`.
 //! - `all-id=…`, `all-realm=…` and `all-tag:KEY=…` set those tags only in `tags_all`.
 //! - `untaggable` omits the tag attributes.
 //! - `provider=…` sets the provider's source address, and `alias=…` names the provider
@@ -143,6 +144,12 @@ impl LineEndings {
     }
 }
 
+/// Returns the length in bytes of any byte order mark in `text`. Offsets in the analysis exclude
+/// it.
+fn bom_length(text: &str) -> usize {
+    text.len() - text.strip_prefix('\u{feff}').unwrap_or(text).len()
+}
+
 /// Whether a file has a `provider` block, but no `resource`, `data` or `module` block.
 fn has_only_providers(file: &str) -> bool {
     let has = |keyword: &str| {
@@ -173,7 +180,7 @@ impl Fixture {
         fixture
     }
 
-    fn write(text: &str, lines: LineEndings, mut noise: Option<Noise>) -> Self {
+    fn write(text: &str, line_endings: LineEndings, mut noise: Option<Noise>) -> Self {
         let mut fixture = Self {
             directory: temporary_directory(),
             other_repository: OnceLock::new(),
@@ -181,6 +188,7 @@ impl Fixture {
             plans: Vec::new(),
             cursor: None,
         };
+        // Split the text into files, taking out the `^^^` lines.
         let mut files: Vec<(&str, String)> = Vec::new();
         for line in text.split_inclusive('\n') {
             if let Some(path) = line.strip_prefix("#- ") {
@@ -191,14 +199,18 @@ impl Fixture {
                 assert!(line.trim().is_empty(), "no file for {line:?}");
                 continue;
             };
-            let marks = line.trim_start().trim_start_matches('^');
+            let expectation = line.trim_start().trim_start_matches('^');
             let start = line.len() - line.trim_start().len();
-            let length = line.trim_start().len() - marks.len();
+            let length = line.trim_start().len() - expectation.len();
+            // A line without carets is part of the file.
             if length == 0 {
                 file.push_str(line);
                 continue;
             }
-            let (code, text) = marks.trim().split_once(": ").unwrap_or((marks.trim(), ""));
+            let (code, text) = expectation
+                .trim()
+                .split_once(": ")
+                .unwrap_or((expectation.trim(), ""));
             let (severity, code) = match code.split_once(' ') {
                 Some((severity, code)) => (Some(severity.to_owned()), code),
                 None => (None, code),
@@ -213,6 +225,7 @@ impl Fixture {
                 text: text.to_owned(),
             });
         }
+        // Add a lock file next to each `main.tf` that only has providers, to make it a stack.
         let provider_only = files.iter().filter(|(_, file)| has_only_providers(file));
         let directories = provider_only
             .filter_map(|(path, _)| path.trim_end_matches(".json").strip_suffix("main.tf"));
@@ -224,7 +237,7 @@ impl Fixture {
             if let Some(noise) = &mut noise {
                 noise.add_to(path, &mut file);
             }
-            let endings = [
+            let configuration_suffixes = [
                 ".tf",
                 ".tofu",
                 ".tf.json",
@@ -233,12 +246,12 @@ impl Fixture {
                 ".hcl",
                 ".yml",
             ];
-            if endings.iter().any(|it| path.ends_with(it)) {
-                file = lines.apply(&file);
+            if configuration_suffixes.iter().any(|it| path.ends_with(it)) {
+                file = line_endings.apply(&file);
             }
             if let Some(at) = file.find("$0") {
                 file.replace_range(at..at + 2, "");
-                let bom = if file.starts_with('\u{feff}') { 3 } else { 0 };
+                let bom = bom_length(&file);
                 fixture.cursor = Some((path.to_owned(), (at - bom) as u32));
             }
             if path.ends_with(".tfstate") && !file.trim().is_empty() && !file.starts_with('{') {
@@ -272,6 +285,7 @@ impl Fixture {
         (self.path(name), *at)
     }
 
+    /// Opens the workspace, with the plans from [`Self::add_plan`].
     pub fn workspace(&self) -> Workspace {
         let registry = Arc::new(IdentityRegistry::built_in());
         let mut workspace = Workspace::open(self.directory.path(), registry);
@@ -342,6 +356,7 @@ impl Fixture {
     fn analyze(&self, workspace: &mut Workspace) -> Snapshot {
         let mut analyzer = Analyzer::default();
         let (snapshot, _) = analyzer.update(workspace);
+        // With a second repository, analyze again with what the organization index knows about it.
         let Some(facts) = self.index_facts(&snapshot) else {
             return snapshot;
         };
@@ -373,6 +388,7 @@ pub fn state_json(path: &str, rows: &str) -> String {
             let mut words = line.split_whitespace();
             let address = words.next().unwrap();
             let address = Address::parse(address).unwrap_or_else(|| panic!("{address}"));
+            // The names of the tag attributes and keys depend on the cloud.
             let scheme = TagScheme::for_type(&address.resource_type);
             let source = ProviderRules::for_type(&address.resource_type).public_source();
             let mut provider =
@@ -380,6 +396,8 @@ pub fn state_json(path: &str, rows: &str) -> String {
             let mut alias = String::new();
             let mut instance = Map::new();
             let mut attributes = Map::from_iter([("timeouts".to_owned(), Value::Null)]);
+            // The resource's own tags, and those in `tags_all`, which include the provider's
+            // defaults.
             let (mut own, mut all, mut taggable) = (Map::new(), Map::new(), true);
             for word in words {
                 let word = &*word.replace('␣', " ");
@@ -397,14 +415,16 @@ pub fn state_json(path: &str, rows: &str) -> String {
                     "tainted" => _ = instance.insert("status".into(), json!("tainted")),
                     "skip_destroy" => _ = instance.insert("skip_destroy".into(), json!(true)),
                     "untaggable" => taggable = false,
-                    _ if key.starts_with("tag:") => _ = own.insert(key[4..].into(), json!(value)),
+                    _ if key.starts_with("tag:") => {
+                        _ = own.insert(key["tag:".len()..].into(), json!(value))
+                    }
                     _ if key.starts_with("all-tag:") => {
-                        _ = all.insert(key[8..].into(), json!(value))
+                        _ = all.insert(key["all-tag:".len()..].into(), json!(value))
                     }
                     _ if key.starts_with("filter:") => {
                         let values = Vec::from_iter(value.split(','));
                         let filters = attributes.entry("filter").or_insert(json!([]));
-                        let filter = json!({ "name": key[7..], "values": values });
+                        let filter = json!({ "name": key["filter:".len()..], "values": values });
                         filters.as_array_mut().unwrap().push(filter);
                     }
                     _ if key.starts_with('.') => {
@@ -425,7 +445,7 @@ pub fn state_json(path: &str, rows: &str) -> String {
                     _ if key.starts_with('@') => {
                         instance.entry("identity").or_insert(json!({}))[&key[1..]] = json!(value)
                     }
-                    other => panic!("a row has no {other}"),
+                    other => panic!("unknown word in a state line: {other}"),
                 }
             }
             if taggable {
@@ -459,8 +479,10 @@ pub fn state_json(path: &str, rows: &str) -> String {
         .to_string()
 }
 
-/// Checks a table with one resource instance per line, written as in a fixture's state. Each line
-/// is `INSTANCE => IDENTITY`, or `INSTANCE => REASON by RULE` if that rule denies it an identity.
+/// Checks which identity the built-in rules derive for each resource instance in `table`.
+///
+/// Each line is `INSTANCE => IDENTITY`, where the instance is written as in a fixture's state. If
+/// it has no identity, the line is `INSTANCE => REASON by RULE`, naming the rule that decided so.
 #[track_caller]
 pub fn check_identities(table: &str) {
     for line in table.trim().lines() {
@@ -527,13 +549,13 @@ pub fn run_without_data_loss(snapshot: &Snapshot, editor: &Settings) -> Vec<Find
     findings
 }
 
-/// Asserts that the findings selected by `is_counted` are exactly the marked ones, and that all
+/// Asserts that the findings selected by `is_compared` are exactly the marked ones, and that all
 /// findings follow the wording conventions. Returns the snapshot for further assertions.
 #[track_caller]
 pub fn assert_findings(
     fixture: &Fixture,
     editor: &Settings,
-    is_counted: impl Fn(&Finding) -> bool,
+    is_compared: impl Fn(&Finding) -> bool,
 ) -> Snapshot {
     let mut workspace = fixture.workspace();
     workspace.set_variables(&editor.variables);
@@ -542,7 +564,7 @@ pub fn assert_findings(
     for finding in &findings {
         wording::assert_well_worded(&snapshot, finding);
     }
-    findings.retain(is_counted);
+    findings.retain(is_compared);
     let found: Vec<_> = findings
         .iter()
         .map(|it| describe_finding(&snapshot, it))
@@ -625,6 +647,7 @@ fn check_action_in(mut fixture: Fixture, title: &str, after: &str) {
     let text = std::fs::read_to_string(&path).unwrap();
     let edited = apply_edits(&path, &fix.edits);
     assert_eq!(edited, after);
+    // Work out where the cursor ends up, to ask for the actions there again.
     let before_cursor = fix
         .edits
         .iter()
@@ -632,6 +655,7 @@ fn check_action_in(mut fixture: Fixture, title: &str, after: &str) {
     let shifts =
         before_cursor.map(|edit| edit.new_text.len() as i64 - edit.location.span.len() as i64);
     let moved = i64::from(cursor) + shifts.sum::<i64>();
+    // A file that was formatted must stay formatted.
     if let (Some(formatted_before), Some(formatted_after)) =
         (terraform_fmt(&path, &text), terraform_fmt(&path, &edited))
         && formatted_before == text
@@ -652,7 +676,7 @@ fn check_action_in(mut fixture: Fixture, title: &str, after: &str) {
 #[track_caller]
 pub fn apply_edits(path: &Path, edits: &[checks::Edit]) -> String {
     let mut text = std::fs::read_to_string(path).unwrap();
-    let bom = if text.starts_with('\u{feff}') { 3 } else { 0 };
+    let bom = bom_length(&text);
     let mut edits: Vec<_> = edits.iter().collect();
     edits.sort_by_key(|it| std::cmp::Reverse(it.location.span));
     for edit in edits {
@@ -781,7 +805,7 @@ fn describe_finding(snapshot: &Snapshot, finding: &Finding) -> String {
         at(finding.location.span.start),
         at(finding.location.span.end),
     );
-    assert_eq!(start.line, end.line, "the finding has several lines");
+    assert_eq!(start.line, end.line, "the finding spans several lines");
     format!(
         "{}:{}:{}..{} {}",
         snapshot.relative(path),

@@ -15,12 +15,14 @@ pub use shapes::{GrowingShape, Usage};
 
 use super::large_inputs;
 
+/// Returns the shapes from all submodules.
 pub fn list_shapes() -> impl Iterator<Item = &'static GrowingShape> {
     [shapes::SHAPES, layouts::LAYOUTS, changes::CHANGES, MAPS]
         .into_iter()
         .flatten()
 }
 
-/// The shapes in which every stack reads one file that has an entry for each stack. The bytes read
-/// grow quadratically, so these shapes are exempt from the usual bound.
+/// The names of the shapes in which every stack reads one file that has an entry for each stack.
+/// The bytes read grow quadratically, so the test skips these shapes and the benchmark allows them
+/// more time.
 pub const WITH_SHARED_FILE: [&str; 2] = ["stacks with one YAML file", "units with one YAML file"];

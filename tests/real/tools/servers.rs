@@ -1,5 +1,5 @@
-//! Tests the rules for the Kubernetes, Vault and PostgreSQL providers against results recorded from
-//! real servers. See `servers/README.md`.
+//! Tests that the conflicts gantrycd-ls reports for Kubernetes, Helm, Vault and PostgreSQL
+//! resources match what broke in recorded runs against real servers. See `servers/README.md`.
 
 mod evidence;
 mod replay;

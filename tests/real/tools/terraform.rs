@@ -1,6 +1,8 @@
-//! Tests that the analysis agrees with Terraform.
+//! Tests that gantrycd-ls reaches the same results as Terraform, OpenTofu and Terragrunt, with one
+//! module per topic. This file has the helpers that they share.
 //!
-//! By default, Terraform's results come from the recordings in `tests/data/recordings`.
+//! By default, the tools' results come from the recordings in `tests/data/recordings`. Tests that
+//! must run the tools themselves are ignored.
 
 mod computed;
 mod expressions;

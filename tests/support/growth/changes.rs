@@ -1,6 +1,9 @@
-//! Generates workspaces of adjustable size `n` in which one edit affects many stacks or objects, to
-//! check that the analysis scales. A *reader* is a stack that consumes another stack's outputs or
-//! objects.
+//! Generates workspaces of adjustable size `n`, called *shapes*, in which one edit affects many
+//! stacks or objects. The growth test and benchmark use them to check that the analysis scales.
+//!
+//! A *reader* is a stack that consumes another stack's outputs or objects. The helpers `stack`,
+//! `stacks` and `two_stacks` build stacks from `(configuration, state)` pairs, and `buckets("b",
+//! n)` is the state of the buckets `b0`, `b1`, ….
 
 use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
@@ -17,24 +20,29 @@ const JSON: &[Usage] = &[Usage::Json];
 /// Each entry lists a name, the commands to measure, the expected finding code with its count for
 /// size `n`, and a function that generates the files.
 pub const CHANGES: &[GrowingShape] = &[
+    // The module renames the key `a`, which the reader needs from each of the `n` stacks.
     shape(
         "one reader of a renamed key",
         JSON,
         ("breaks-reader", |n| n),
         |n| with_one_reader(n, r#"{ renamed = "x", b = "y" }"#),
     ),
+    // The module drops the key `b`, which the reader doesn't use.
     shape(
         "one reader beside a dropped key",
         JSON,
         ("breaks-reader", |_| 0),
         |n| with_one_reader(n, r#"{ a = "x" }"#),
     ),
+    // Only the value of `b` differs from the base commit, in which `EDITED` reads `y`.
     shape(
         "one reader of an edited module",
         &[Usage::Since],
         ("breaks-reader", |_| 0),
         |n| with_one_reader(n, r#"{ a = "x", b = "EDITED" }"#),
     ),
+    // Each bucket in the state of stack `a` has had its block moved to a new stack of its own. Both
+    // ends of each move are reported.
     shape(
         "a split into many stacks",
         &[Usage::Json, Usage::Move],
@@ -61,6 +69,8 @@ pub const CHANGES: &[GrowingShape] = &[
         ("shared-state", |n| n),
         with_one_state_for_all_units,
     ),
+    // Stack `a` renames a `for_each` resource without a `moved` block, and its bucket names become
+    // unknown. Stack `b` looks up every one of the old buckets.
     shape(
         "a new label for unknown names",
         JSON,
@@ -69,23 +79,29 @@ pub const CHANGES: &[GrowingShape] = &[
             let owner = for_each_block(n)
                 .replace("\"b\"", "\"renamed\"")
                 .replace("each.key", "\"${var.prefix}${each.key}\"");
-            let mut read = keyed_buckets("b", n);
-            read[0]["mode"] = json!("data");
+            let mut lookups = keyed_buckets("b", n);
+            lookups[0]["mode"] = json!("data");
             two_stacks([
                 (
                     owner + "variable \"prefix\" {}\n",
                     state(keyed_buckets("b", n)),
                 ),
-                (for_each_block(n).replace("resource", "data"), state(read)),
+                (
+                    for_each_block(n).replace("resource", "data"),
+                    state(lookups),
+                ),
             ])
         },
     ),
+    // The roles share a name, but are in different accounts, so replacing one breaks no other
+    // stack.
     shape(
         "replaced objects with one name",
         JSON,
         ("breaks-reader", |_| 0),
         with_one_name_in_many_accounts,
     ),
+    // Stack `b` reads `n` outputs, none of which is among the `n` that stack `a` declares.
     shape(
         "missing outputs among many",
         JSON,
@@ -111,6 +127,7 @@ pub const CHANGES: &[GrowingShape] = &[
             ])
         },
     ),
+    // Stack `a` changes the name of every bucket that stack `b` looks up.
     shape(
         "renamed objects in one file",
         JSON,
@@ -135,6 +152,7 @@ pub const CHANGES: &[GrowingShape] = &[
             ])
         },
     ),
+    // Each stack adds five subnets to the same VPC. Their ranges all differ, so none conflict.
     shape("new subnets of one VPC", JSON, ("same-slot", |_| 0), |n| {
         let subnet = |it: usize| {
             let (high, low) = (it / 256, it % 256);
@@ -152,6 +170,7 @@ pub const CHANGES: &[GrowingShape] = &[
             )
         }))
     }),
+    // The stacks share a state, but declare the same resource, so none destroys another's.
     shape(
         "equal stacks with one state",
         JSON,
@@ -246,7 +265,7 @@ fn with_one_state_for_all_units(count: usize) -> Files {
 fn with_one_name_in_many_accounts(count: usize) -> Files {
     stacks(count, |number| {
         let arn = format!("arn:aws:iam::{:012}:role/deploy", number + 1);
-        let rows = [
+        let resources = [
             (
                 "aws_iam_role",
                 json!({
@@ -259,10 +278,10 @@ fn with_one_name_in_many_accounts(count: usize) -> Files {
                 json!({ "arn": arn.replace("role/", "instance-profile/"), "role": "deploy" }),
             ),
         ];
-        let rows = rows.map(|(resource_type, attributes)| {
-            let mut row = resource("r", vec![json!({ "attributes": attributes })]);
-            row["type"] = json!(resource_type);
-            row
+        let resources = resources.map(|(resource_type, attributes)| {
+            let mut entry = resource("r", vec![json!({ "attributes": attributes })]);
+            entry["type"] = json!(resource_type);
+            entry
         });
         let blocks = indoc! {r#"
             resource "aws_iam_role" "r" {
@@ -270,6 +289,6 @@ fn with_one_name_in_many_accounts(count: usize) -> Files {
             }
             resource "aws_iam_instance_profile" "r" {}
         "#};
-        (blocks.to_owned(), state(rows.into()))
+        (blocks.to_owned(), state(resources.into()))
     })
 }

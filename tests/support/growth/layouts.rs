@@ -1,5 +1,9 @@
-//! Generates workspaces of adjustable size `n` in which all stacks share one folder, file, output
-//! or object, to check that the analysis scales.
+//! Generates workspaces of adjustable size `n`, called *shapes*, in which all stacks share one
+//! folder, file, output or object. The growth test and benchmark use them to check that the
+//! analysis scales.
+//!
+//! The helper `stacks(n, …)` builds the stacks `s0`, `s1`, … from `(configuration, state)` pairs,
+//! and `state(Vec::new())` is an empty state.
 
 use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
@@ -28,6 +32,8 @@ pub const LAYOUTS: &[GrowingShape] = &[
         (DUPLICATE, |_| 0),
         with_backend_files,
     ),
+    // In this shape and the next, only `s0` and `s1` have the same bucket. The units share one
+    // module, so their duplicate is reported once, whereas plain stacks each get a finding.
     shape(
         "units with one YAML file",
         &[Usage::Json],
@@ -46,6 +52,8 @@ pub const LAYOUTS: &[GrowingShape] = &[
         ("missing-output", |n| n),
         with_renamed_output,
     ),
+    // `aws_iam_policy_attachment` manages all attachments of its policy, so every stack conflicts
+    // with the others.
     shape(
         "attachments of one policy",
         REPORTS,
@@ -62,17 +70,24 @@ pub const LAYOUTS: &[GrowingShape] = &[
             })
         },
     ),
+    // A bucket has only one notification configuration, which every stack has applied.
     shape(
         "notifications of one bucket",
         REPORTS,
         ("same-slot", |n| n),
         |n| stacks(n, |_| notification()),
     ),
+    // The same, but nothing has been applied yet.
     shape(
         "new notifications of one bucket",
         &[Usage::Json],
         ("same-slot", |n| n),
-        |n| stacks(n, |_| (notification().0, state(Vec::new()))),
+        |n| {
+            stacks(n, |_| {
+                let (configuration, _) = notification();
+                (configuration, state(Vec::new()))
+            })
+        },
     ),
     shape(
         "stacks that create one bucket",
@@ -82,7 +97,8 @@ pub const LAYOUTS: &[GrowingShape] = &[
     ),
 ];
 
-/// Returns the `(configuration, state)` of a stack with one resource that has been applied.
+/// Returns the `(configuration, state)` of a stack with one resource that has been applied, with
+/// the same `attributes` in both.
 fn applied(resource_type: &str, attributes: Value) -> (String, String) {
     let arguments = attributes.as_object().into_iter().flatten();
     let arguments =
@@ -154,6 +170,7 @@ fn yaml_file(count: usize) -> (String, String) {
     file(
         "stacks.yaml",
         repeat(count, |it| {
+            // Both `s0` and `s1` get `files-1`.
             let bucket = it.max(1);
             formatdoc! {"
                 s{it}:
@@ -211,7 +228,8 @@ fn stacks_with_yaml(count: usize) -> Files {
     files
 }
 
-/// Generates `count` stacks that read the output `vpc_id`, which stack `network` is renaming.
+/// Generates `count` stacks that read the output `vpc_id` of stack `network`. That output is still
+/// in the state, but the configuration has renamed it to `main_vpc_id`.
 fn with_renamed_output(count: usize) -> Files {
     let with_output = |name: &str| {
         let outputs = json!({ name: { "value": "x", "type": "string" } });

@@ -1,5 +1,8 @@
-//! Tests the predicted replacements of Azure and Google Cloud resources against real plans. See
-//! `replacements/README.md` for the method.
+//! Tests that gantrycd-ls predicts which edits force an Azure or Google Cloud resource to be
+//! replaced.
+//!
+//! A provider's `Catalog` contains small stacks, each with a list of edits, and its `Recording`
+//! says what the real plan replaces after each edit. See `replacements/README.md` for the method.
 
 mod prediction;
 pub mod recording;
@@ -36,7 +39,8 @@ enum Verdict {
 impl Verdict {
     fn new(is_replaced: bool, prediction: &Prediction) -> Self {
         let action = match text(&prediction.planned["action"]) {
-            // This is still a replacement, although `deletion_policy` keeps the old object.
+            // With a `deletion_policy` that keeps the old object, `explain` calls a replacement
+            // `forget`.
             "forget" if prediction.planned["why"] == "replaced" => "replace",
             action => action,
         };
@@ -62,23 +66,31 @@ fn google_cloud_replacements_are_predicted_without_false_positives() {
     assert_predictions("google");
 }
 
-/// Checks the test data itself, which needs plenty of edits of both kinds to be meaningful.
+/// Checks the test data itself, which is only meaningful if the unedited stacks replace nothing,
+/// and plenty of edits do and don't force replacement.
 #[test]
-fn about_half_of_the_edits_force_replacement_and_no_unedited_stack_does() {
+fn about_half_of_the_recorded_edits_force_replacement() {
     for catalog in PROVIDERS.map(Catalog::read) {
         let recording = Recording::read(&catalog);
-        let (mut edits, mut replacing) = (0, 0);
+        let (mut edits, mut replacing_edits) = (0, 0);
         for stack in &catalog.stacks {
             let replaced = recording.replaced(stack, UNEDITED);
-            assert!(replaced.is_empty(), "an unedited stack loses {replaced:?}");
+            assert!(
+                replaced.is_empty(),
+                "an unedited stack replaces {replaced:?}"
+            );
+            // The first entry is `UNEDITED`.
             for edit in &stack.edits[1..] {
                 edits += 1;
-                replacing += usize::from(!recording.replaced(stack, &edit.title).is_empty());
+                replacing_edits += usize::from(!recording.replaced(stack, &edit.title).is_empty());
             }
         }
         assert!(edits >= 100, "{edits} edits");
-        let share = 100 * replacing / edits;
-        assert!((40..=60).contains(&share), "{replacing} of {edits} replace");
+        let percent = 100 * replacing_edits / edits;
+        assert!(
+            (40..=60).contains(&percent),
+            "{replacing_edits} of {edits} edits force replacement"
+        );
     }
 }
 
@@ -90,13 +102,13 @@ fn assert_predictions(provider: &'static str) {
     let predictions: Vec<_> = (catalog.stacks.par_iter())
         .map(|stack| predict(&catalog, stack, &recording.instances(stack)))
         .collect();
-    let mut figures: BTreeMap<Verdict, usize> = BTreeMap::new();
+    let mut totals: BTreeMap<Verdict, usize> = BTreeMap::new();
     for (stack, predictions) in catalog.stacks.iter().zip(predictions) {
         for prediction in predictions {
             let (title, address) = (&prediction.edit.title, prediction.address);
             let is_replaced = recording.replaced(stack, title).contains(address);
             let verdict = Verdict::new(is_replaced, &prediction);
-            *figures.entry(verdict).or_default() += 1;
+            *totals.entry(verdict).or_default() += 1;
             if !matches!(verdict, Verdict::Found | Verdict::Kept) {
                 let (name, planned) = (&stack.name, &prediction.planned);
                 let answer = format!("{}, {}", planned["action"], planned["cause"]);
@@ -104,10 +116,14 @@ fn assert_predictions(provider: &'static str) {
             }
         }
     }
-    println!("{provider}: {figures:?}");
-    let count = |verdict| figures.get(&verdict).copied().unwrap_or(0);
+    println!("{provider}: {totals:?}");
+    let count = |verdict| totals.get(&verdict).copied().unwrap_or(0);
     let replaced = count(Verdict::Found) + count(Verdict::Doubted) + count(Verdict::Missed);
-    assert_eq!(count(Verdict::False), 0, "false replacements");
+    assert_eq!(
+        count(Verdict::False),
+        0,
+        "replacements were predicted that the plan doesn't have"
+    );
     assert!(
         10 * count(Verdict::Found) >= 9 * replaced,
         "fewer than 9 of 10 replacements are found"

@@ -1,4 +1,5 @@
-//! Defines the steps that make up a test edit, such as deleting a block or replacing a string.
+//! Defines the steps from which the tests with real providers build an edit to a stack, such as
+//! deleting a block or replacing a string.
 
 use std::fs;
 
@@ -7,21 +8,14 @@ use gantrycd_support::example::Example;
 /// One change to a stack. `Delete`, `Replace` and `Append` act on its `main.tf`.
 pub enum Step {
     /// Deletes the block of a resource, a module call or an output.
-    Delete {
-        address: String,
-    },
+    Delete { address: String },
     /// Replaces every occurrence of `old`, which must occur at least once.
-    Replace {
-        old: String,
-        new: String,
-    },
-    Append {
-        text: String,
-    },
-    Write {
-        file: String,
-        text: String,
-    },
+    Replace { old: String, new: String },
+    /// Adds `text` at the end.
+    Append { text: String },
+    /// Creates or overwrites `file`, which is relative to the stack's directory.
+    Write { file: String, text: String },
+    /// Deletes the whole stack.
     RemoveDirectory,
 }
 
@@ -33,10 +27,9 @@ impl Step {
         match self {
             Self::Delete { address } => {
                 let (before, rest) = main.split_once(&header(address)).expect(address);
-                workspace.write(
-                    &path,
-                    [before, rest.split_once("\n}\n").unwrap().1].concat(),
-                );
+                // The block ends at the first closing brace that isn't indented.
+                let (_body, after) = rest.split_once("\n}\n").unwrap();
+                workspace.write(&path, [before, after].concat());
             }
             Self::Replace { old, new } => {
                 assert!(main.contains(old), "{path} has no {old}");

@@ -1,5 +1,9 @@
 //! Tests that each Kubernetes, Helm, Vault and PostgreSQL rule that claims to be confirmed by a
 //! real run (`"evidence": "run"`) is backed by a recording that shows its effect.
+//!
+//! A *rule* in a provider's JSON file says how resources of a type can conflict, as described in
+//! `docs/contributing/provider-file-format.md`. In each *recording*, stacks `a` and `b` were
+//! applied to a real server, and then `a` was edited. Its `verdicts` list the resources that broke.
 
 use std::slice;
 
@@ -20,49 +24,65 @@ fn each_rule_marked_as_confirmed_has_a_recording_of_its_effect() {
     let files = PROVIDER_FILES.map(|text| serde_json::from_str::<Json>(text).unwrap());
     let rules = files.iter().flat_map(|file| elements(&file["rules"]));
     let mut unproven = Vec::new();
+    // A rule for `*` applies to every type, so there is no particular type to look for.
     for rule in rules.filter(|rule| rule["evidence"] == "run" && rule["type"] != "*") {
         let types = match &rule["type"] {
             Json::Array(types) => types,
             single => slice::from_ref(single),
         };
-        for name in types.iter().filter_map(Json::as_str) {
-            if !RECORDED.iter().any(|(_, it)| shows_effect(it, rule, name)) {
-                unproven.push(format!("{name}: {}", rule["role"]));
+        for resource_type in types.iter().filter_map(Json::as_str) {
+            if !RECORDED
+                .iter()
+                .any(|(_, it)| shows_effect(it, rule, resource_type))
+            {
+                unproven.push(format!("{resource_type}: {}", rule["role"]));
             }
+            // `"replaces": true` also claims that changing the object's name forces replacement.
             let replacement = json!(["delete", "create"]);
-            let is_replaced = RECORDED.iter().any(|(_, it)| plans(it, name, &replacement));
+            let is_replaced = RECORDED
+                .iter()
+                .any(|(_, it)| plan_has_actions(it, resource_type, &replacement));
             if rule["replaces"] == true && !is_replaced {
-                unproven.push(format!("{name}: replaces"));
+                unproven.push(format!("{resource_type}: replaces"));
             }
         }
     }
     assert!(unproven.is_empty(), "{}", unproven.join("\n"));
 }
 
-/// Whether a recording, in which stack `a` is edited and stack `b` isn't, shows the effect that
-/// `rule` describes for the resource type `name`.
-fn shows_effect(recording: &Recording, rule: &Json, name: &str) -> bool {
-    // Verdicts are keyed by `STACK ADDRESS`, so the prefix `b data.` selects a data source in `b`.
+/// Whether `recording` shows the effect that `rule` describes for `resource_type`.
+fn shows_effect(recording: &Recording, rule: &Json, resource_type: &str) -> bool {
+    // Verdicts are keyed by `STACK ADDRESS`, such as `b data.vault_policy.x`.
     let verdict = |prefix| {
-        let start = format!("{prefix}{name}.");
+        let start = format!("{prefix}{resource_type}.");
         let mut verdicts = recording.verdicts.iter();
         verdicts.find_map(|(resource, verdict)| resource.starts_with(&start).then_some(*verdict))
     };
-    let harms_with =
-        |action| !recording.verdicts.is_empty() && plans(recording, name, &json!([action]));
+    let broke_in_a = verdict("a ").is_some();
+    let broke_in_b = verdict("b ").is_some();
+    let data_source_in_b = verdict("b data.");
+    let breaks_something = |action| {
+        !recording.verdicts.is_empty()
+            && plan_has_actions(recording, resource_type, &json!([action]))
+    };
     match (rule["role"].as_str().unwrap(), rule["effect"].as_str()) {
-        ("slot", Some("fails")) => harms_with("create") && verdict("a ").is_some(),
-        ("slot", Some("adopts")) => harms_with("create") && verdict("b ").is_some(),
-        ("reader", Some("fails")) => verdict("b data.") == Some(Verdict::Fails),
-        ("reader", _) => verdict("b data.") == Some(Verdict::Changes),
-        ("parent", _) => harms_with("delete"),
-        ("list", _) => harms_with("update"),
-        _ => verdict("b ").is_some(),
+        // Creating an object whose name is already taken either fails or takes over `b`'s object.
+        ("slot", Some("fails")) => breaks_something("create") && broke_in_a,
+        ("slot", Some("adopts")) => breaks_something("create") && broke_in_b,
+        // A data source whose object is gone either fails or returns an empty result.
+        ("reader", Some("fails")) => data_source_in_b == Some(Verdict::Fails),
+        ("reader", _) => data_source_in_b == Some(Verdict::Changes),
+        // Deleting a parent, such as a namespace, breaks the objects inside it.
+        ("parent", _) => breaks_something("delete"),
+        // Updating a complete list drops the entries that other resources added.
+        ("list", _) => breaks_something("update"),
+        // The other rules describe what `b` loses, such as a list entry or an object in a parent.
+        _ => broke_in_b,
     }
 }
 
-/// Whether the recorded plan has exactly these actions for a resource of type `name`.
-fn plans(recording: &Recording, name: &str, actions: &Json) -> bool {
+/// Whether the recorded plan for `a` has exactly these actions for a resource of this type.
+fn plan_has_actions(recording: &Recording, resource_type: &str, actions: &Json) -> bool {
     let mut changes = elements(&recording.plan["resource_changes"]).iter();
-    changes.any(|row| row["type"] == name && row["change"]["actions"] == *actions)
+    changes.any(|it| it["type"] == resource_type && it["change"]["actions"] == *actions)
 }

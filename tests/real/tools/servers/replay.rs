@@ -1,6 +1,9 @@
 //! Tests that gantrycd-ls reports exactly the resources that broke in the recorded scenarios. In
-//! each scenario, stacks `a` and `b` are applied to a real Kubernetes, Vault or PostgreSQL server,
-//! and then `a` is edited.
+//! each scenario, stacks `a` and `b` were applied to a real Kubernetes, Vault or PostgreSQL server,
+//! and then `a` was edited. A resource *broke* if applying it in `a` failed, or if the next plan
+//! for `b` failed on it or changed it.
+//!
+//! The tests put all scenarios into one workspace, with their states from before the edit.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -17,11 +20,13 @@ use super::scenario::{RECORDED, Recording, Scenario, elements, with_port};
 
 /// A word in every secret, Helm value, manifest body and role name in the scenarios, which makes
 /// leaks easy to find.
-const PLANTED: &str = "planted";
+const SECRET_MARKER: &str = "planted";
 
 /// A workspace with the stacks `ID/a` and `ID/b` for every scenario.
 struct ReplayWorkspace {
+    /// The workspace itself.
     files: Example,
+    /// A directory outside the workspace, for plans and the analysis cache.
     home: Example,
 }
 
@@ -29,7 +34,7 @@ struct ReplayWorkspace {
 #[ignore = "slow"]
 fn check_without_plans_reports_exactly_the_resources_that_broke() {
     let workspace = ReplayWorkspace::edited();
-    assert_harm(&workspace.check(&[]), &recorded_harm());
+    assert_same_resources(&workspace.check(&[]), &resources_that_broke());
 }
 
 #[test]
@@ -38,37 +43,43 @@ fn check_with_plans_reports_exactly_the_resources_that_broke() {
     let mut arguments = Vec::new();
     for (scenario, recording) in &*RECORDED {
         let id = scenario.id();
-        workspace.export_case(scenario, recording);
+        workspace.export_for_invariant_tests(scenario, recording);
         workspace.home.write(&id, recording.plan.to_string());
         arguments.push(format!(
             "--plan={id}/a={}",
             workspace.home.path(&id).display()
         ));
     }
-    assert_harm(&workspace.check(&arguments), &recorded_harm());
+    assert_same_resources(&workspace.check(&arguments), &resources_that_broke());
 }
 
 #[test]
 fn unchanged_stacks_have_no_finding() {
-    assert_harm(&ReplayWorkspace::applied().check(&[]), &BTreeSet::new());
+    assert_same_resources(&ReplayWorkspace::applied().check(&[]), &BTreeSet::new());
 }
 
 #[test]
-fn stacks_with_different_declared_endpoints_have_no_finding() {
+fn stacks_declared_to_use_different_servers_do_not_conflict() {
     let workspace = ReplayWorkspace::edited();
-    workspace.declare_endpoints(|_| [1, 2]);
-    assert_harm(&workspace.check(&[]), &BTreeSet::new());
+    // In every scenario, put `a` on server 1 and `b` on server 2.
+    workspace.declare_servers(|_| [1, 2]);
+    assert_same_resources(&workspace.check(&[]), &BTreeSet::new());
 }
 
 #[test]
 #[ignore = "slow"]
 fn secrets_are_not_written_to_cached_state_or_the_analysis_cache() {
     let workspace = ReplayWorkspace::edited();
+    // These scenarios have secrets in the state of `b`. Replace that state with a cached copy,
+    // which `import-state` writes to `.gantrycd`.
     let names = ["same-name", "same-field-manager", "renamed", "no-list"];
     for (scenario, _) in RECORDED.iter().filter(|(it, _)| names.contains(&it.name)) {
         let stack = format!("{}/b", scenario.id());
         let state = format!("{stack}/terraform.tfstate");
-        assert!(workspace.files.read(&state).contains(PLANTED), "{state}");
+        assert!(
+            workspace.files.read(&state).contains(SECRET_MARKER),
+            "{state}"
+        );
         let backend = indoc! {r#"
             terraform {
               backend "http" {}
@@ -80,6 +91,7 @@ fn secrets_are_not_written_to_cached_state_or_the_analysis_cache() {
         tools::run(workspace.command().args(["import-state", &stack, &state]));
         workspace.files.remove(&state);
     }
+    // The analysis cache skips stacks whose state is only seconds old.
     wait_until_cacheable();
     let reported = workspace.check(&[]);
 
@@ -91,10 +103,11 @@ fn secrets_are_not_written_to_cached_state_or_the_analysis_cache() {
         // Make sure that the files are searchable, or finding no secret would prove nothing.
         let types = search(&directory, "kubernetes_secret");
         assert!(!types.is_empty(), "{directory:?} has no readable state");
-        leaks.extend(search(&directory, PLANTED));
+        leaks.extend(search(&directory, SECRET_MARKER));
     }
     assert!(leaks.is_empty(), "{leaks:#?}");
-    assert_harm(&reported, &recorded_harm());
+    // Leaving out the secrets must not cost any finding.
+    assert_same_resources(&reported, &resources_that_broke());
 }
 
 /// Returns an excerpt for each occurrence of `text` in the files at or below `path`.
@@ -109,7 +122,7 @@ fn search(path: &Path, text: &str) -> Vec<String> {
 }
 
 /// Returns each resource that broke in the real runs, as `ID/STACK ADDRESS`.
-fn recorded_harm() -> BTreeSet<String> {
+fn resources_that_broke() -> BTreeSet<String> {
     let resources = RECORDED.iter().flat_map(|(scenario, recording)| {
         // A create that fails in `a` can also change the object in `b`. One finding covers both.
         let fails_in_a = |address| recording.verdicts.contains_key(&format!("a {address}"));
@@ -122,33 +135,39 @@ fn recorded_harm() -> BTreeSet<String> {
 
 /// Returns the resources that a finding says will break, as `ID/STACK ADDRESS`. These are the
 /// related resources in `b`, or the finding's own resource if there are none or its apply fails.
-fn reported_harm(finding: &Json) -> Vec<String> {
+fn resources_said_to_break(finding: &Json) -> Vec<String> {
     let [stack, address] = ["stack", "address"].map(|it| finding[it].as_str().unwrap_or_default());
-    let b = stack.replace("/a", "/b");
-    let victims = elements(&finding["related"]).iter().filter_map(|related| {
+    let stack_b = stack.replace("/a", "/b");
+    // A related location's message names a resource as "`ADDRESS` in stack `STACK`".
+    let affected_in_b = elements(&finding["related"]).iter().filter_map(|related| {
         let (start, _) = related["message"]
             .as_str()?
-            .split_once(&format!("` in stack `{b}`"))?;
-        Some(format!("{b} {}", start.rsplit('`').next()?))
+            .split_once(&format!("` in stack `{stack_b}`"))?;
+        Some(format!("{stack_b} {}", start.rsplit('`').next()?))
     });
-    let victims = Vec::from_iter(victims);
-    if victims.is_empty() || finding["harm"] == "fails" {
+    let affected_in_b = Vec::from_iter(affected_in_b);
+    if affected_in_b.is_empty() || finding["harm"] == "fails" {
         return vec![format!("{stack} {address}")];
     }
-    victims
+    affected_in_b
 }
 
 #[track_caller]
-fn assert_harm(reported: &BTreeSet<String>, real: &BTreeSet<String>) {
+fn assert_same_resources(reported: &BTreeSet<String>, real: &BTreeSet<String>) {
     let (missed, wrong) = (real - reported, reported - real);
-    assert!(reported == real, "missed: {missed:#?}\nfalse: {wrong:#?}");
+    assert!(
+        reported == real,
+        "missed: {missed:#?}\nfalse positives: {wrong:#?}"
+    );
 }
 
 impl ReplayWorkspace {
+    /// Creates the workspace as it was applied, before the edit to `a`.
     fn applied() -> Self {
         Self::with_stack_a(|scenario| &scenario.a)
     }
 
+    /// Creates the workspace with `a` edited, but not applied again.
     fn edited() -> Self {
         Self::with_stack_a(|scenario| &scenario.edited_a)
     }
@@ -163,13 +182,13 @@ impl ReplayWorkspace {
             }
         }
         let workspace = Self { files, home };
-        workspace.declare_endpoints(|recording| recording.ports);
+        workspace.declare_servers(|recording| recording.ports);
         workspace
     }
 
-    /// Declares a server for each stack in `gantrycd.hcl`. A scenario's two stacks share a server
-    /// if `numbers` returns the same number for both.
-    fn declare_endpoints(&self, numbers: impl Fn(&Recording) -> [u16; 2]) {
+    /// Declares in `gantrycd.hcl` which server each stack uses. `numbers` returns an arbitrary
+    /// number for the servers of `a` and `b`, which are the same server if the numbers are equal.
+    fn declare_servers(&self, numbers: impl Fn(&Recording) -> [u16; 2]) {
         let mut settings = String::new();
         for (scenario, recording) in &*RECORDED {
             let (id, kind) = (scenario.id(), scenario.kind);
@@ -184,8 +203,9 @@ impl ReplayWorkspace {
         self.files.write("gantrycd.hcl", settings);
     }
 
-    /// Exports a scenario so that the invariants in `tests/laws` can run on it too.
-    fn export_case(&self, scenario: &Scenario, recording: &Recording) {
+    /// Saves a scenario as a case for the invariant tests in `tests/laws`, if `GANTRYCD_LAW_CASES`
+    /// is set. This doesn't affect the tests in this file.
+    fn export_for_invariant_tests(&self, scenario: &Scenario, recording: &Recording) {
         let (id, kind) = (scenario.id(), scenario.kind);
         let files = Example::copy_of(&self.files.path(&id));
         let settings = ["a", "b"]
@@ -201,6 +221,7 @@ impl ReplayWorkspace {
         law_cases::export(&id, &base, &files, json!({ "a": recording.plan }));
     }
 
+    /// Returns a `gantrycd-ls` command that runs in the workspace, with the analysis cache enabled.
     fn command(&self) -> Command {
         let mut command = test_editor::server();
         command.current_dir(self.files.root());
@@ -225,7 +246,7 @@ impl ReplayWorkspace {
         elements(&report["findings"])
             .iter()
             .filter(|finding| finding["severity"] != "information")
-            .flat_map(reported_harm)
+            .flat_map(resources_said_to_break)
             .collect()
     }
 }

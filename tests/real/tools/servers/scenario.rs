@@ -1,5 +1,10 @@
-//! Loads the scenarios from the `.txt` files in this folder, along with their recordings.
-//! `README.md` describes the format.
+//! Loads the scenarios that were run against real Kubernetes, PostgreSQL and Vault servers, along
+//! with their recordings.
+//!
+//! Each `.txt` file in this folder consists of sections that start with `#- NAME`. The section
+//! `scenarios` is a table with the columns `name | stack a | stack b | stack a after the edit`. The
+//! other sections are pieces of HCL, which the table's cells refer to by name. See `README.md` for
+//! details.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -24,6 +29,7 @@ pub const NEXT_APPLY: &str = "# next apply\n";
 /// The configurations for one experiment: stack `a` is applied, then stack `b`, and then `a` is
 /// edited.
 pub struct Scenario {
+    /// The kind of server: `kubernetes`, `postgresql` or `vault`.
     pub kind: &'static str,
     pub name: &'static str,
     pub a: String,
@@ -34,6 +40,8 @@ pub struct Scenario {
 /// What happened when a scenario ran against a real server.
 #[derive(Serialize, Deserialize)]
 pub struct Recording {
+    /// The scenario's [`Scenario::input_hash`] when it was recorded, to detect an outdated
+    /// recording.
     pub input_hash: String,
     /// The ports of the servers that `a` and `b` used.
     pub ports: [u16; 2],
@@ -45,6 +53,7 @@ pub struct Recording {
     pub verdicts: BTreeMap<String, Verdict>,
 }
 
+/// How a resource broke.
 #[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Verdict {
@@ -60,12 +69,15 @@ impl Scenario {
             let rows = section(text, "scenarios").trim().lines();
             rows.map(move |row| {
                 let cells = Vec::from_iter(row.split('|').map(str::trim));
+                let [name, a, b, edited_a] = cells[..] else {
+                    panic!("expected four cells: {row}");
+                };
                 Self {
                     kind,
-                    name: cells[0],
-                    a: configuration(text, cells[1], "a"),
-                    b: configuration(text, cells[2], "b"),
-                    edited_a: configuration(text, cells[3], "a"),
+                    name,
+                    a: configuration(text, a, "a"),
+                    b: configuration(text, b, "b"),
+                    edited_a: configuration(text, edited_a, "a"),
                 }
             })
         })
@@ -108,6 +120,7 @@ fn read_all() -> Vec<(Scenario, Recording)> {
     Scenario::all().map(with_recording).collect()
 }
 
+/// Fills in the `$PORT` placeholder for the server's port.
 pub fn with_port(configuration: &str, port: u16) -> String {
     configuration.replace("$PORT", &port.to_string())
 }
@@ -123,8 +136,11 @@ fn section<'a>(text: &'a str, name: &str) -> &'a str {
     rest.split("#- ").next().unwrap()
 }
 
-/// Builds a stack's configuration from a cell of the scenario table, such as
-/// `parents objects,NAME=two`, by joining the named sections and filling in their variables.
+/// Builds a stack's configuration from a cell of the scenario table in `text`.
+///
+/// The cell `parents > objects,NAME=two` joins the sections `provider` (always included), `parents`
+/// and `objects`. In the last of these, `$NAME` becomes `two`, and other variables get their
+/// defaults. The `>` means that the sections before it are applied first.
 fn configuration(text: &str, cell: &str, stack: &str) -> String {
     let mut configuration = section(text, "provider").to_owned();
     for word in cell.split_whitespace() {
@@ -149,7 +165,8 @@ fn configuration(text: &str, cell: &str, stack: &str) -> String {
     configuration
 }
 
-/// Repeats a block once for each of the space-separated resource types in its first label.
+/// Expands a block such as `resource "type_a type_b" "x"` into one block per type. In each copy,
+/// `$TYPE` becomes the type's name, with hyphens for underscores.
 fn repeat_for_types(block: &str) -> String {
     let types = block.split('"').nth(1).unwrap_or_default();
     let for_type = |name: &str| {

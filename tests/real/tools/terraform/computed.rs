@@ -1,4 +1,7 @@
-//! Tests for module sources and backend arguments that contain references, which `init` evaluates.
+//! Tests that module sources and backend arguments that contain references, such as `source =
+//! "../${var.kind}"`, resolve to the same paths as in `terraform init` and `tofu init`.
+//!
+//! In the configurations, each `#- path` line starts a file.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -14,7 +17,6 @@ use crate::tools::terraform::analyze;
 /// Module calls with computed sources. `CONST` is a placeholder for `const = true`, which Terraform
 /// requires on these variables and OpenTofu doesn't.
 const SOURCES: &str = indoc! {r#"
-
     #- app/main.tf
     variable "given" {
       default = "queue"
@@ -59,15 +61,15 @@ const SOURCES: &str = indoc! {r#"
     resource "terraform_data" "topic" {}
 "#};
 
-/// Identifies a module by the name of its only file. Paths can't be compared, because `init` copies
-/// some modules.
-fn file_name(directory: &Path) -> String {
+/// Identifies a module by the name of its only file. Paths can't be compared, because
+/// `terraform init` copies some modules.
+fn only_file_name(directory: &Path) -> String {
     let file = fs::read_dir(directory).unwrap().next().unwrap().unwrap();
     file.file_name().into_string().unwrap()
 }
 
 #[test]
-fn computed_module_sources_resolve_to_the_modules_that_init_installs() {
+fn computed_module_sources_resolve_to_the_modules_that_terraform_installs() {
     for (tool, constant) in [(Tool::Terraform, "const = true"), (Tool::OpenTofu, "")] {
         let root = tempfile::tempdir().unwrap();
         write_files(root.path(), &SOURCES.replace("CONST", constant));
@@ -76,29 +78,32 @@ fn computed_module_sources_resolve_to_the_modules_that_init_installs() {
         let snapshot = analyze(root.path(), "app");
         assert_eq!(snapshot.stacks.len(), 1);
         let tree = snapshot.stacks.plan_at(0).tree.as_ref().unwrap();
+        // Both sides map each module call, such as `passed.inner`, to the module that it resolves
+        // to. Skip the root module, and any module that we aren't sure about (`is_outdated`).
         let nodes = tree.nodes().iter_enumerated().skip(1);
-        let ours: BTreeMap<_, _> = nodes
+        let resolved: BTreeMap<_, _> = nodes
             .filter(|(_, node)| !node.is_outdated)
             .map(|(at, node)| {
                 (
                     tree.call_path(at).join("."),
-                    file_name(&node.module.directory),
+                    only_file_name(&node.module.directory),
                 )
             })
             .collect();
 
-        let theirs = recorded_by(tool, &format!("computed-sources-{}", tool.name()), || {
+        let installed = recorded_by(tool, &format!("computed-sources-{}", tool.name()), || {
             tool.run(&app, &["init", "-input=false"], &[]);
             let manifest = fs::read(app.join(".terraform/modules/modules.json")).unwrap();
             let manifest: Json = serde_json::from_slice(&manifest).unwrap();
             let entries = manifest["Modules"].as_array().unwrap().iter();
             let entries = entries.map(|it| ["Key", "Dir"].map(|key| it[key].as_str().unwrap()));
+            // The entry with an empty key is the root module.
             entries
                 .filter(|[key, _]| !key.is_empty())
-                .map(|[key, directory]| (key.to_owned(), file_name(&app.join(directory))))
+                .map(|[key, directory]| (key.to_owned(), only_file_name(&app.join(directory))))
                 .collect::<BTreeMap<_, _>>()
         });
-        assert_eq!(ours, theirs, "{tool:?}");
+        assert_eq!(resolved, installed, "{tool:?}");
     }
 }
 
@@ -108,7 +113,6 @@ fn state_is_found_when_the_backend_path_comes_from_a_local() {
     Tool::OpenTofu.require();
     let root = tempfile::tempdir().unwrap();
     let files = indoc! {r#"
-
         #- net/backend.tf
         terraform {
           backend "local" { path = local.path }
@@ -122,9 +126,10 @@ fn state_is_found_when_the_backend_path_comes_from_a_local() {
         Tool::OpenTofu.run(&root.path().join("net"), command, &[]);
     }
     let snapshot = analyze(root.path(), "net");
-    let stacks = snapshot
+    // The stack only has a resource instance if we found the state that OpenTofu wrote.
+    let instance_counts = snapshot
         .stacks
         .plan_all()
         .map(|it| (&*it.name, it.records().len()));
-    assert_eq!(Vec::from_iter(stacks), [("net", 1)]);
+    assert_eq!(Vec::from_iter(instance_counts), [("net", 1)]);
 }

@@ -1,8 +1,9 @@
-//! Compares our expression evaluator with `terraform console`.
+//! Compares our expression evaluator with recorded results of `terraform console`.
 //!
-//! Whenever the analysis knows a value, Terraform must produce the same value without an error.
-//! Only a few values that Terraform knows may be unknown to the analysis. The expressions come from
-//! text files and from a random generator.
+//! Whenever we know a value, Terraform must produce the same one, and only a few values that
+//! Terraform knows may be unknown to us. The expressions come from the text files in `expressions/`
+//! and from a random generator. They are evaluated in the module `main.tf.txt`, whose variable
+//! `unset` has no value and is therefore unknown.
 
 mod console;
 mod grammar;
@@ -50,10 +51,12 @@ impl Module {
                         module.locals.insert(it.name.text.into(), it.value);
                     }
                 }
+                // The only other blocks in the file are variables.
                 _ => {
                     let name = source.slice(block.labels[0].text).to_owned();
                     let value = match body.attribute("default") {
                         Some(default) => evaluate(default, &module, &module.file.clone()),
+                        // The only typed variable without a default is a string.
                         None if body.attribute("type").is_some() => Value::unknown_of(Type::Text),
                         None => Value::unknown(),
                     };
@@ -89,7 +92,8 @@ impl Scope for Module {
             }
             _ => return None,
         };
-        Some(ResolvedReference::new(value, 1))
+        let names_used = 1;
+        Some(ResolvedReference::new(value, names_used))
     }
 
     fn file(&self, path: &str) -> Option<Arc<[u8]>> {
@@ -103,8 +107,9 @@ fn parse(text: &str) -> Expression {
 }
 
 /// Evaluates an expression as the analysis does.
-fn ours(text: &str, module: &Module) -> Answer {
+fn our_answer(text: &str, module: &Module) -> Answer {
     let place: Arc<Path> = Path::new("expression").into();
+    // The evaluator has no separate error result, so detect errors with `can`.
     let can = evaluate(&parse(&format!("can({text})")), module, &place);
     if can.as_bool() == Some(false) {
         return Answer::Error;
@@ -120,31 +125,36 @@ fn ours(text: &str, module: &Module) -> Answer {
     }
 }
 
-/// Compares our value for each expression with Terraform's `answers`. Returns the mismatches, the
-/// expressions that only Terraform can evaluate, and how many Terraform can evaluate in total.
-fn compare(
-    expressions: &[String],
-    module: &Module,
-    answers: &[Answer],
-) -> (Vec<String>, Vec<String>, usize) {
+/// How our results differ from Terraform's.
+#[derive(Default)]
+struct Comparison {
+    /// A description of each expression for which the results contradict each other.
+    wrong: Vec<String>,
+    /// The expressions that only Terraform can evaluate.
+    unknown_to_us: Vec<String>,
+    /// How many expressions Terraform can evaluate.
+    known_to_terraform: usize,
+}
+
+/// Compares our value for each expression with Terraform's `answers`.
+fn compare(expressions: &[String], module: &Module, answers: &[Answer]) -> Comparison {
     assert_eq!(expressions.len(), answers.len());
-    let mut wrong = Vec::new();
-    let mut missing = Vec::new();
-    let mut known = 0;
+    let mut result = Comparison::default();
     for (text, theirs) in expressions.iter().zip(answers) {
-        let ours = ours(text, module);
-        known += usize::from(matches!(theirs, Answer::Known { .. }));
+        let ours = our_answer(text, module);
+        result.known_to_terraform += usize::from(matches!(theirs, Answer::Known { .. }));
         match (&ours, theirs) {
-            (Answer::Unknown, Answer::Known { .. }) => missing.push(text.clone()),
-            // The analysis may know a value before Terraform does.
+            (Answer::Unknown, Answer::Known { .. }) => result.unknown_to_us.push(text.clone()),
+            // An unknown result contradicts nothing. We may even know a value before Terraform
+            // does.
             (Answer::Unknown, _) | (_, Answer::Unknown) => {}
             (ours, theirs) if ours == theirs => {}
-            _ => wrong.push(format!(
+            _ => result.wrong.push(format!(
                 "{text}\n    ours:   {ours:?}\n    theirs: {theirs:?}"
             )),
         }
     }
-    (wrong, missing, known)
+    result
 }
 
 fn directory() -> &'static Path {
@@ -156,7 +166,7 @@ fn directory() -> &'static Path {
 
 /// Returns the `main.tf` in which expressions are evaluated. The empty heredoc is added here
 /// because hcl-rs can't parse it, and another test parses every file with hcl-rs.
-fn module() -> String {
+fn read_main_tf() -> String {
     let text = std::fs::read_to_string(directory().join("main.tf.txt")).unwrap();
     text + indoc! {"
 
@@ -182,43 +192,61 @@ fn listed_expressions() -> Vec<String> {
 
 #[test]
 fn evaluated_expressions_match_terraform_console() {
-    let main = module();
+    let main = read_main_tf();
     let module = Module::read(&main);
     let mut expressions = listed_expressions();
-    expressions.extend(grammar::expressions(0x5eed, 800));
+    let (seed, count) = (0x5eed, 800);
+    expressions.extend(grammar::expressions(seed, count));
     let answers = terraform::recorded("expressions", || console::evaluate(&main, &expressions));
-    let (wrong, mut missing, known) = compare(&expressions, &module, &answers);
-    assert!(expressions.len() > 600);
+    let Comparison {
+        wrong,
+        mut unknown_to_us,
+        known_to_terraform,
+    } = compare(&expressions, &module, &answers);
+    assert!(expressions.len() > 600, "too few expressions were compared");
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-    // A missing file is unknown on purpose: it may be created before Terraform runs.
-    missing.retain(|expression| !expression.contains(r#"("nosuch")"#));
-    let share = missing.len() as f64 / known as f64;
-    assert!(share < 0.033, "{share} are unknown: {missing:#?}");
+    // The file `nosuch` doesn't exist, which we treat as unknown on purpose: it may be created
+    // before Terraform runs.
+    unknown_to_us.retain(|expression| !expression.contains(r#"("nosuch")"#));
+    let share = unknown_to_us.len() as f64 / known_to_terraform as f64;
+    assert!(share < 0.033, "{share} are unknown: {unknown_to_us:#?}");
 }
 
 #[test]
 fn hash_cidr_time_and_encoding_functions_match_terraform_and_opentofu() {
+    // The file has three parts: expressions that we must evaluate, those that must stay unknown to
+    // us, and those that use functions which only OpenTofu has.
     let (known, rest) = include_str!("expressions/computations.txt")
         .split_once("# Only the tools know these.\n")
         .unwrap();
     let (unknown, only_tofu) = rest.split_once("# Only OpenTofu has these.\n").unwrap();
-    let main = module();
-    for (tool, name, own) in [
+    let main = read_main_tf();
+    for (tool, name, tool_specific) in [
         (Tool::Terraform, "computations_terraform", ""),
         (Tool::OpenTofu, "computations_tofu", only_tofu),
     ] {
-        let expressions = Vec::from_iter([known, unknown, own].concat().lines().map(String::from));
+        let expressions = Vec::from_iter(
+            [known, unknown, tool_specific]
+                .concat()
+                .lines()
+                .map(String::from),
+        );
         let answers = terraform::recorded_by(tool, name, || {
             console::evaluate_with(tool, &main, &expressions)
         });
-        let (wrong, missing, _) = compare(&expressions, &Module::read(&main), &answers);
+        let Comparison {
+            wrong,
+            unknown_to_us,
+            ..
+        } = compare(&expressions, &Module::read(&main), &answers);
         assert!(wrong.is_empty(), "{name}: {}", wrong.join("\n"));
-        assert_eq!(missing, Vec::from_iter(unknown.lines()), "{name}");
+        assert_eq!(unknown_to_us, Vec::from_iter(unknown.lines()), "{name}");
     }
 }
 
 #[test]
 fn yaml_is_decoded_as_in_terraform() {
+    // We must evaluate the first part of the file, and the second must stay unknown to us.
     let text = include_str!("expressions/yaml.txt");
     let (known, unknown) = text.split_once("# Only Terraform knows these.\n").unwrap();
     let expressions: Vec<_> = known
@@ -226,22 +254,28 @@ fn yaml_is_decoded_as_in_terraform() {
         .chain(unknown.lines())
         .map(String::from)
         .collect();
-    let main = module();
+    let main = read_main_tf();
     let answers = terraform::recorded("yaml", || console::evaluate(&main, &expressions));
-    let (wrong, missing, _) = compare(&expressions, &Module::read(&main), &answers);
+    let Comparison {
+        wrong,
+        unknown_to_us,
+        ..
+    } = compare(&expressions, &Module::read(&main), &answers);
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-    assert_eq!(missing, unknown.lines().collect::<Vec<_>>());
+    assert_eq!(unknown_to_us, unknown.lines().collect::<Vec<_>>());
 }
 
 /// The analysis doesn't know `var.unset`, so any result it produces must hold for every value that
 /// Terraform is given for it.
 #[test]
-fn known_values_do_not_depend_on_unknown_variables() {
-    let main = module();
+fn result_computed_from_an_unknown_variable_holds_for_every_value_it_could_have() {
+    let main = read_main_tf();
     let module = Module::read(&main);
     let mut expressions: Vec<String> = listed_expressions();
+    // `var.unset_text` is a different variable, which this test gives no value.
     expressions.retain(|it| it.contains("var.unset") && !it.contains("unset_text"));
-    expressions.extend(grammar::with_unknown(0xbeef, 600));
+    let (seed, count) = (0xbeef, 600);
+    expressions.extend(grammar::with_unknown(seed, count));
     const VALUES: [&str; 8] = [
         "\"text\"",
         "{}",
@@ -267,7 +301,7 @@ fn known_values_do_not_depend_on_unknown_variables() {
     for (value, answers) in VALUES.iter().zip(&answers) {
         assert_eq!(answers.len(), expressions.len());
         for (text, theirs) in expressions.iter().zip(answers) {
-            let ours = ours(text, &module);
+            let ours = our_answer(text, &module);
             let is_known = ours != Answer::Unknown;
             if is_known && !matches!(theirs, Answer::Error | Answer::Unknown) {
                 assert_eq!(ours, *theirs, "{text}, where var.unset is {value}");
@@ -280,14 +314,15 @@ fn known_values_do_not_depend_on_unknown_variables() {
 /// isn't taken can affect the result. Terraform is given values of several types for `var.unset`,
 /// and our result must be unknown exactly when its results differ.
 #[test]
-fn unknown_untaken_branch_makes_the_result_unknown_only_if_its_type_matters() {
+fn conditional_is_unknown_only_if_the_type_of_its_untaken_branch_matters() {
     let text = include_str!("expressions/untaken.txt");
     let (known, unknown) = text
         .split_once("# The type of `var.unset` decides these.\n")
         .unwrap();
+    // The file's first line is a comment.
     let lines = known.lines().skip(1).chain(unknown.lines());
     let expressions = Vec::from_iter(lines.map(String::from));
-    let main = module();
+    let main = read_main_tf();
     let values = [
         "\"1\"",
         "7",
@@ -311,10 +346,11 @@ fn unknown_untaken_branch_makes_the_result_unknown_only_if_its_type_matters() {
     });
     let module = Module::read(&main);
     for (position, text) in expressions.iter().enumerate() {
+        // Collect Terraform's distinct results across all the values, ignoring errors.
         let theirs = answers.iter().map(|it| &it[position]);
         let mut theirs = Vec::from_iter(theirs.filter(|it| **it != Answer::Error));
         theirs.dedup();
-        let ours = ours(text, &module);
+        let ours = our_answer(text, &module);
         if unknown.lines().any(|line| line == text) {
             assert!(
                 theirs.len() > 1 && ours == Answer::Unknown,

@@ -1,7 +1,9 @@
-//! Tests that `ignore_changes` affects a map of tags as it does in Terraform.
+//! Tests that `ignore_changes` affects a map of tags as it does in Terraform, by comparing the
+//! value of the *realm* tag after the next apply. That tag is part of a resource's identity.
 //!
-//! Every kind of `ignore_changes` entry is combined with every change to a small map. On the
-//! Terraform side, the map is the `input` of a `terraform_data` resource.
+//! Every kind of `ignore_changes` entry is combined with every change to a small map. We analyze
+//! the map as the `tags` of a queue. Terraform gets it as the `input` of a `terraform_data`
+//! resource, which needs no provider.
 
 use std::fs;
 
@@ -16,7 +18,7 @@ use crate::tools::terraform::analyze;
 
 /// The values of `ignore_changes` to try. `MAP` is a placeholder for the argument that holds the
 /// tags, and `KEY` for the key of the realm tag.
-const IGNORED: [&str; 15] = [
+const IGNORE_CHANGES: [&str; 15] = [
     "[]",
     "all",
     "[MAP]",
@@ -31,11 +33,12 @@ const IGNORED: [&str; 15] = [
     r#"[MAP.Name, MAP["KEY"]]"#,
     r#"["MAP[\"KEY\"]"]"#,
     r#"["MAP[\"Name\"]"]"#,
+    // An unrelated argument.
     "[triggers_replace]",
 ];
 
 /// Returns the tag maps to try, with and without a realm tag.
-fn maps() -> [Json; 6] {
+fn tag_maps() -> [Json; 6] {
     [
         json!({}),
         json!({ "Name": "n" }),
@@ -46,13 +49,25 @@ fn maps() -> [Json; 6] {
     ]
 }
 
-/// Returns every combination of `(ignore_changes, tags before, tags after)`.
-fn cases() -> Vec<(&'static str, Json, Json)> {
+/// A resource whose tags are edited from `before` to `after`.
+#[derive(Debug)]
+struct Case {
+    ignore_changes: &'static str,
+    before: Json,
+    after: Json,
+}
+
+/// Returns every combination of an `ignore_changes` value and two tag maps.
+fn cases() -> Vec<Case> {
     let mut cases = Vec::new();
-    for ignored in IGNORED {
-        for before in maps() {
-            for after in maps() {
-                cases.push((ignored, before.clone(), after));
+    for ignore_changes in IGNORE_CHANGES {
+        for before in tag_maps() {
+            for after in tag_maps() {
+                cases.push(Case {
+                    ignore_changes,
+                    before: before.clone(),
+                    after,
+                });
             }
         }
     }
@@ -60,14 +75,13 @@ fn cases() -> Vec<(&'static str, Json, Json)> {
 }
 
 /// Generates a resource named `rINDEX` for each case, with `argument` set to the result of `value`.
-fn configuration(
-    resource_type: &str,
-    argument: &str,
-    value: impl Fn(&(&str, Json, Json)) -> String,
-) -> String {
+fn configuration(resource_type: &str, argument: &str, value: impl Fn(&Case) -> String) -> String {
     let mut text = String::new();
     for (index, case) in cases().iter().enumerate() {
-        let ignored = case.0.replace("MAP", argument).replace("KEY", REALM_TAG);
+        let ignored = case
+            .ignore_changes
+            .replace("MAP", argument)
+            .replace("KEY", REALM_TAG);
         let value = value(case);
         text += &formatdoc! {r#"
             resource "{resource_type}" "r{index}" {{
@@ -86,10 +100,10 @@ fn plan_realms() -> Vec<Option<String>> {
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path();
     let main = root.join("main.tf");
-    let before = |(_, before, _): &(&str, Json, Json)| format!("tomap({before})");
+    let before = |case: &Case| format!("tomap({})", case.before);
     fs::write(&main, configuration("terraform_data", "input", before)).unwrap();
     terraform::apply(root);
-    let after = |(_, _, after): &(&str, Json, Json)| format!("tomap({after})");
+    let after = |case: &Case| format!("tomap({})", case.after);
     fs::write(&main, configuration("terraform_data", "input", after)).unwrap();
     let plan = terraform::plan(root);
     let changes = plan["resource_changes"].as_array().unwrap();
@@ -106,10 +120,10 @@ fn plan_realms() -> Vec<Option<String>> {
 fn predict_realms() -> Vec<Option<String>> {
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path();
-    let after = |(_, _, after): &(&str, Json, Json)| after.to_string();
+    let after = |case: &Case| case.after.to_string();
     let main = configuration("aws_sqs_queue", "tags", after);
     fs::write(root.join("main.tf"), main).unwrap();
-    let resource = |(index, (_, before, _)): (usize, &(&str, Json, Json))| {
+    let resource = |(index, Case { before, .. }): (usize, &Case)| {
         let arn = format!("arn:aws:sqs:eu-west-1:111122223333:q{index}");
         json!({
             "mode": "managed",
@@ -126,21 +140,20 @@ fn predict_realms() -> Vec<Option<String>> {
     let snapshot = analyze(root, ".");
     let stack = snapshot.stacks.plan_at(0);
     let mut realms = vec![None; cases().len()];
-    for (row, it) in stack.rows.unpack_all().iter_enumerated() {
-        let claim = match snapshot
-            .planned_outcome(RowRef {
-                stack: snapshot.stacks.plan_at(0).id,
-                row,
-            })
-            .change
-            .identity_after
-        {
-            IdentityAfter::Changed(claim) => claim,
-            IdentityAfter::Unchanged => it.claim.clone().unwrap(),
+    for (row, instance) in stack.rows.unpack_all().iter_enumerated() {
+        let outcome = snapshot.planned_outcome(RowRef {
+            stack: stack.id,
+            row,
+        });
+        let identity = match outcome.change.identity_after {
+            IdentityAfter::Changed(identity) => identity,
+            // `claim` is the identity according to the state.
+            IdentityAfter::Unchanged => instance.claim.clone().unwrap(),
             other => panic!("{other:?}"),
         };
-        let index: usize = stack.address(row).name[1..].parse().unwrap();
-        realms[index] = claim.unwrap().realm.map(|it| it.as_str().to_owned());
+        let name = &stack.address(row).name;
+        let index: usize = name.strip_prefix('r').unwrap().parse().unwrap();
+        realms[index] = identity.unwrap().realm.map(|it| it.as_str().to_owned());
     }
     realms
 }

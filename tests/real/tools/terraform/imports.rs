@@ -1,7 +1,8 @@
 //! Tests that `import` blocks resolve to the same addresses and IDs as in Terraform.
 //!
-//! Terraform plans `imports.txt` with `TYPE` replaced by `terraform_data`. The analysis uses
-//! `aws_sqs_queue` instead, because it needs a resource type that has an ARN.
+//! `imports.txt` is a configuration with 20 imports, whose resource type is the placeholder `TYPE`.
+//! Terraform plans it with `terraform_data`, which needs no provider. We analyze it with
+//! `aws_sqs_queue`, because we need a resource type that has an ARN.
 
 use std::collections::BTreeMap;
 
@@ -9,13 +10,13 @@ use gantrycd_support::terraform::{self, write_files};
 
 use crate::tools::terraform::analyze;
 
-const MODULES: &str = include_str!("imports.txt");
+const FILES: &str = include_str!("imports.txt");
 
 /// Returns the IDs that Terraform plans to import, keyed by address.
 fn plan_imports() -> BTreeMap<String, String> {
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path();
-    write_files(root, &MODULES.replace("TYPE", "terraform_data"));
+    write_files(root, &FILES.replace("TYPE", "terraform_data"));
     terraform::run(root, &["init", "-no-color"]);
     let plan = terraform::plan(root);
     let changes = plan["resource_changes"].as_array().unwrap().iter();
@@ -31,9 +32,9 @@ fn plan_imports() -> BTreeMap<String, String> {
 fn import_blocks_resolve_to_the_same_addresses_and_ids_as_in_terraform() {
     let theirs = terraform::recorded("imports", plan_imports);
     let directory = tempfile::tempdir().unwrap();
-    write_files(directory.path(), &MODULES.replace("TYPE", "aws_sqs_queue"));
-    // Without a provider block, this could be a child module whose caller overrides the variable
-    // defaults.
+    write_files(directory.path(), &FILES.replace("TYPE", "aws_sqs_queue"));
+    // Mark the directory as a root module with a provider block. Otherwise, it could be a child
+    // module whose caller overrides the variable defaults that some IDs use.
     std::fs::write(
         directory.path().join("provider.tf"),
         "provider \"aws\" { region = \"eu-west-1\" }\n",
@@ -41,16 +42,18 @@ fn import_blocks_resolve_to_the_same_addresses_and_ids_as_in_terraform() {
     .unwrap();
     let snapshot = analyze(directory.path(), ".");
     let stack = snapshot.stacks.plan_at(0);
+    // For a resource that is being imported, the identity that it claims after the apply has the
+    // import's ID.
     let imported = stack
         .rows
         .unpack_all()
         .iter_enumerated()
-        .filter_map(|(row, it)| {
+        .filter_map(|(row, instance)| {
             let address = stack.address(row).to_string();
-            let id = it.planned_claim()?.id.to_string();
+            let id = instance.planned_claim()?.id.to_string();
             Some((address.replace("aws_sqs_queue", "TYPE"), id))
         });
     let ours: BTreeMap<_, _> = imported.collect();
     assert_eq!(ours, theirs);
-    assert_eq!(theirs.len(), 20);
+    assert_eq!(theirs.len(), 20, "the recording must cover every import");
 }

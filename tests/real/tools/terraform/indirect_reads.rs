@@ -1,8 +1,14 @@
-//! Tests removing or changing an output that downstream stacks use indirectly, for example through
-//! `merge`.
+//! Tests that removing or changing an output of stack `a` is reported if a downstream stack uses it
+//! indirectly, for example through `merge`.
 //!
-//! Each case in `indirect_reads.txt` is one line that describes a downstream stack. Record their
-//! real plans with `cargo xtask record_the_indirect_reads`.
+//! Each line of `indirect_reads.txt` describes one downstream stack, or *reader*:
+//!
+//! ```text
+//! fails vpc: locals { x = merge(ALL, { z = 1 }).vpc }
+//! ```
+//!
+//! This says that the reader's real plan fails after the change, and that `check` must report the
+//! output `vpc`. Record the real plans with `cargo xtask record_the_indirect_reads`.
 
 use std::process::Command;
 
@@ -17,14 +23,15 @@ const BACKEND: &str = indoc! {r#"
       backend "local" {}
     }"#};
 
-const UNIT: &str = indoc! {r#"
+/// The part of `terragrunt.hcl` that keeps the state in the unit's own directory.
+const TERRAGRUNT_REMOTE_STATE: &str = indoc! {r#"
     remote_state {
       backend = "local"
       config  = { path = "${get_terragrunt_dir()}/terraform.tfstate" }
     }"#};
 
 /// The part of the upstream stack `a` that doesn't change.
-const OWNER: &str = indoc! {r#"
+const UNCHANGED: &str = indoc! {r#"
 
     resource "terraform_data" "db" { input = local.db }
     output "other" { value = "o" }
@@ -45,7 +52,8 @@ pub const BEFORE: &str = indoc! {r#"
     locals { db = { vpc = "v", host = "h" } }
 "#};
 
-/// The rest of stack `a`, after the change.
+/// The rest of stack `a`, after the change: `vpc` and `zone` are gone, `nulled` is null, and the
+/// outputs built from `local.db` lose their key `vpc`.
 pub const AFTER: &str = indoc! {r#"
 
     output "new" { value = "v" }
@@ -53,14 +61,19 @@ pub const AFTER: &str = indoc! {r#"
     locals { db = { host = "h" } }
 "#};
 
-/// A downstream stack, parsed from a `RESULT ANSWER: CODE` line. The top of `indirect_reads.txt`
-/// explains the shorthand in the code.
+/// A downstream stack, parsed from one line of `indirect_reads.txt`.
 pub struct Reader {
     pub name: String,
     /// Whether the stack's real plan fails after the change.
     fails: bool,
-    /// The expected result of [`find_answer`] after the change.
-    answer: &'static str,
+    /// The expected result of [`summarize_check`] after the change.
+    expected: &'static str,
+    /// The reader's HCL, with these abbreviations:
+    ///
+    /// - `ALL` is the object with all outputs of `a`.
+    /// - `KEY` is the string `vpc`, read from the environment.
+    /// - `; ` is a line break.
+    /// - Any text before ` | ` goes into the `terraform_remote_state` or `dependency` block.
     pub code: &'static str,
 }
 
@@ -70,11 +83,11 @@ impl Reader {
         let cases = lines.filter(|line| !line.is_empty() && !line.starts_with('#'));
         cases.enumerate().map(|(number, line)| {
             let (verdict, code) = line.split_once(": ").unwrap();
-            let (result, answer) = verdict.split_once(' ').unwrap();
+            let (result, expected) = verdict.split_once(' ').unwrap();
             Self {
                 name: format!("reader{number:02}"),
                 fails: result == "fails",
-                answer,
+                expected,
                 code,
             }
         })
@@ -86,41 +99,57 @@ impl Reader {
         self.code.contains("inputs =")
     }
 
+    /// Writes the reader into a directory named after it.
     pub fn write(&self, workspace: &Example) {
         let (arguments, code) = self.code.split_once(" | ").unwrap_or(("", self.code));
         let text = if self.is_unit() {
-            formatdoc! {r#"
+            let files = formatdoc! {r#"
                 #- main.tf
                 {BACKEND}
                 variable "vpc" {{}}
                 #- terragrunt.hcl
-                {UNIT}
-                dependency "a" {{; config_path = "../a"; {arguments}; }}
+                {TERRAGRUNT_REMOTE_STATE}
+                dependency "a" {{
+                  config_path = "../a"
+                  {arguments}
+                }}
                 {code}
-            "#}
-            .replace("ALL", "dependency.a.outputs")
-            .replace("KEY", r#"get_env("TF_VAR_key")"#)
+            "#};
+            files
+                .replace("ALL", "dependency.a.outputs")
+                .replace("KEY", r#"get_env("TF_VAR_key")"#)
         } else {
-            formatdoc! {r#"
+            let files = formatdoc! {r#"
                 #- main.tf
                 {BACKEND}
                 variable "key" {{}}
-                data "terraform_remote_state" "a" {{; backend = "local"; config = {{ path = "../a/terraform.tfstate" }}; {arguments}; }}
+                data "terraform_remote_state" "a" {{
+                  backend = "local"
+                  config  = {{ path = "../a/terraform.tfstate" }}
+                  {arguments}
+                }}
                 {code}
-            "#}.replace("ALL", "data.terraform_remote_state.a.outputs").replace("KEY", "var.key")
+            "#};
+            files
+                .replace("ALL", "data.terraform_remote_state.a.outputs")
+                .replace("KEY", "var.key")
         };
         write_files(&workspace.path(&self.name), &text.replace("; ", "\n"));
     }
 }
 
+/// Writes stack `a`, where `outputs` is either [`BEFORE`] or [`AFTER`].
 pub fn write_owner(workspace: &Example, outputs: &str) {
-    workspace.write("a/terragrunt.hcl", UNIT);
-    workspace.write("a/main.tf", format!("{BACKEND}{OWNER}{outputs}"));
+    workspace.write("a/terragrunt.hcl", TERRAGRUNT_REMOTE_STATE);
+    workspace.write("a/main.tf", format!("{BACKEND}{UNCHANGED}{outputs}"));
 }
 
-/// Runs `check` and lists the outputs it reports, with `?` after those that only get a warning. If
-/// there are none, returns `gap` if a reference couldn't be checked, and `quiet` otherwise.
-fn find_answer(workspace: &Example) -> String {
+/// Runs `check`, and summarizes the result as one of:
+///
+/// - The reported outputs, such as `vpc,zone`, with `?` after any that only gets a warning.
+/// - `gap`, if nothing is reported but the reader's reference is listed as not checked.
+/// - `quiet`, if there is neither.
+fn summarize_check(workspace: &Example) -> String {
     let mut check = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     check
         .current_dir(workspace.root())
@@ -154,27 +183,31 @@ fn find_answer(workspace: &Example) -> String {
 #[test]
 #[ignore = "slow"]
 fn output_change_that_breaks_a_consumer_is_reported_or_listed_as_unchecked() {
-    let (recorded, mut wrong): (Json, _) = (read_recorded(RECORDING), Vec::new());
+    let recorded: Json = read_recorded(RECORDING);
+    let mut wrong = Vec::new();
     let state = json!({
         "version": 4, "serial": 1, "lineage": "a", "resources": [], "outputs": recorded["outputs"],
     });
     for reader in Reader::all() {
+        // First validate the case itself, which must state the result of the real plan.
         assert_eq!(
             recorded["fails"][reader.code], reader.fails,
             "{}",
             reader.code
         );
-        // Unless the expected answer admits uncertainty, it must agree with the real plan.
-        let has_doubt = reader.answer == "gap" || reader.answer.ends_with('?');
-        assert!(has_doubt || reader.fails != (reader.answer == "quiet"));
+        // Unless the expected summary admits uncertainty, it must agree with the real plan.
+        let has_doubt = reader.expected == "gap" || reader.expected.ends_with('?');
+        let expects_a_finding = reader.expected != "quiet";
+        assert!(has_doubt || expects_a_finding == reader.fails);
+
         let workspace = Example::empty();
         workspace.write("a/terraform.tfstate", state.to_string());
         reader.write(&workspace);
-        for (outputs, expected) in [(BEFORE, "quiet"), (AFTER, reader.answer)] {
+        for (outputs, expected) in [(BEFORE, "quiet"), (AFTER, reader.expected)] {
             write_owner(&workspace, outputs);
-            let answer = find_answer(&workspace);
-            if answer != expected {
-                wrong.push(format!("{answer}, not {expected}: {}", reader.code));
+            let summary = summarize_check(&workspace);
+            if summary != expected {
+                wrong.push(format!("{summary}, not {expected}: {}", reader.code));
             }
         }
     }

@@ -1,7 +1,8 @@
-//! Tests that the analysis agrees with Terraform on whether an installed module still matches its
-//! call.
+//! Tests that we consider an installed module outdated exactly when Terraform does, which is when
+//! the call's `source` or `version` no longer matches what `terraform init` installed.
 //!
-//! Nothing is downloaded: the test writes the module manifest as `terraform init` would.
+//! The cases have no expected results, because those come from a recording of `terraform validate`.
+//! Nothing is downloaded: the test writes the module manifest itself.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,6 +15,7 @@ use serde_json::{Value as Json, json};
 
 use crate::tools::terraform::analyze;
 
+// Sources in the normalized form that `terraform init` writes to the manifest.
 const VPC: &str = "registry.terraform.io/acme/vpc/aws";
 const GIT: &str = "git::https://github.com/acme/modules.git//vpc?ref=v1.2.0";
 const SSH: &str = "git::ssh://git@github.com/acme/modules.git?ref=v1.2.0";
@@ -21,6 +23,7 @@ const SSH: &str = "git::ssh://git@github.com/acme/modules.git?ref=v1.2.0";
 /// Each entry is `[source, version, installed source, installed version]`, where the first two are
 /// the module call's arguments. An empty version means that there is none.
 const CALLS: &[[&str; 4]] = &[
+    // The same registry module, with version constraints that do and don't match.
     ["acme/vpc/aws", "", VPC, "5.1.0"],
     ["acme/vpc/aws", "5.1.0", VPC, "5.1.0"],
     ["registry.terraform.io/acme/vpc/aws", "5.1.0", VPC, "5.1.0"],
@@ -36,6 +39,7 @@ const CALLS: &[[&str; 4]] = &[
     ["acme/vpc/aws", ">=5,!=5.1.0", VPC, "5.1.0"],
     ["acme/vpc/aws", "> 5.1.0", VPC, "5.1.0"],
     ["acme/vpc/aws", "<= 5.1", VPC, "5.1.0"],
+    // Other registry modules, submodules and registries.
     ["acme/rds/aws", "", VPC, "5.1.0"],
     ["other/vpc/aws", "", VPC, "5.1.0"],
     ["acme/vpc/aws//modules/x", "", VPC, "5.1.0"],
@@ -51,6 +55,7 @@ const CALLS: &[[&str; 4]] = &[
         "app.terraform.io/acme/vpc/aws",
         "5.1.0",
     ],
+    // Different spellings of the same Git source.
     ["github.com/acme/modules//vpc?ref=v1.2.0", "", GIT, ""],
     [
         "git::https://github.com/acme/modules.git//vpc?ref=v1.2.0",
@@ -59,12 +64,16 @@ const CALLS: &[[&str; 4]] = &[
         "",
     ],
     ["github.com/acme/modules/vpc?ref=v1.2.0", "", GIT, ""],
+    // A different ref or subdirectory.
     ["github.com/acme/modules//vpc?ref=v1.3.0", "", GIT, ""],
     ["github.com/acme/modules//vpc", "", GIT, ""],
     ["github.com/acme/modules//rds?ref=v1.2.0", "", GIT, ""],
+    // Git over SSH, written in the scp style.
     ["git@github.com:acme/modules.git?ref=v1.2.0", "", SSH, ""],
     ["git@github.com:acme/modules.git?ref=main", "", SSH, ""],
+    // A call that switched from Git to the registry.
     ["acme/vpc/aws", "", GIT, ""],
+    // Archives.
     [
         "https://example.com/vpc-1.2.zip",
         "",
@@ -83,10 +92,12 @@ const CALLS: &[[&str; 4]] = &[
         "s3::https://s3-eu-west-1.amazonaws.com/acme/vpc.zip",
         "",
     ],
+    // A call that switched from a local path to the registry.
     ["acme/vpc/aws", "", "./vpc", ""],
 ];
 
-/// The length of each call that [`write_calls`] writes, used to trace an error back to its call.
+/// The number of lines that [`write_calls`] writes per call, used to trace an error back to its
+/// call.
 const LINES_PER_CALL: usize = 4;
 
 /// Writes a module call named `mINDEX` for each entry of [`CALLS`], and a manifest of the installed
@@ -103,8 +114,8 @@ fn write_calls(root: &Path) {
         };
         main += &formatdoc! {r#"
             module "m{at}" {{
-            source = "{source}"
-            {version}
+              source = "{source}"
+              {version}
             }}
         "#};
         let mut module = json!({ "Key": format!("m{at}"), "Source": installed, "Dir": directory });
@@ -114,6 +125,7 @@ fn write_calls(root: &Path) {
         modules.push(module);
     }
     fs::write(root.join("main.tf"), main).unwrap();
+    // The manifest also lists the root module.
     modules.push(json!({ "Key": "", "Source": "", "Dir": "." }));
     let manifest = json!({ "Modules": modules }).to_string();
     fs::write(root.join(".terraform/modules/modules.json"), manifest).unwrap();
@@ -145,14 +157,19 @@ fn installed_module_is_outdated_exactly_when_terraform_rejects_it() {
 
     let snapshot = analyze(root, ".");
     let tree = snapshot.stacks.plan_at(0).tree.as_ref().unwrap();
+    // Every call must be loaded, in addition to the root module.
     assert_eq!(tree.nodes().len(), CALLS.len() + 1);
     let outdated = tree.nodes().iter().filter(|it| it.is_outdated);
     let outdated = outdated.map(|it| {
         let (_, call) = it.caller.as_ref().unwrap();
-        let call: usize = call.base().block().label().unwrap()[1..].parse().unwrap();
-        CALLS[call].join(" ")
+        let name = call.base().block().label().unwrap();
+        let index: usize = name.strip_prefix('m').unwrap().parse().unwrap();
+        CALLS[index].join(" ")
     });
     let ours: BTreeSet<_> = outdated.collect();
     assert_eq!(ours, theirs);
-    assert!(!theirs.is_empty());
+    assert!(
+        !theirs.is_empty(),
+        "Terraform must reject some of the calls"
+    );
 }

@@ -1,9 +1,9 @@
 //! Tests that values are evaluated as in Terraform across modules, override files, JSON syntax,
-//! variable files and workspaces.
+//! variable files and Terraform workspaces.
 //!
-//! Each text file in `modules/` describes a root module. Terraform plans it, and the test compares
-//! the `input` of every `terraform_data` resource, entry by entry. Any value that the analysis
-//! knows must match.
+//! Each text file in `modules/` holds a configuration that puts the values under test into the
+//! `input` of `terraform_data` resources. The tests compare each `input` with Terraform's recorded
+//! plan. Any value that we know must match, and few may be unknown to us.
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
@@ -25,7 +25,7 @@ struct PlannedInput {
     planned: Json,
     /// The same structure as `planned`, with `true` for each unknown value.
     unknown: Json,
-    /// The value after the apply.
+    /// The value after the apply, or null if the test didn't record one.
     applied: Json,
 }
 
@@ -65,17 +65,19 @@ fn applied_inputs(root: &Path) -> HashMap<String, Json> {
 }
 
 /// Converts a known value to the format of `terraform show -json`.
-fn json(value: &Value) -> Json {
+fn to_json(value: &Value) -> Json {
     match &value.data {
         ValueData::Null(_) => Json::Null,
         ValueData::Bool(it) => Json::Bool(*it),
         ValueData::Number(it) => serde_json::from_str(&it.to_string()).unwrap(),
         ValueData::Text(it) => Json::String(it.to_string()),
         ValueData::Tuple(all) | ValueData::List(_, all) | ValueData::Set(_, all) => {
-            all.iter().map(json).collect()
+            all.iter().map(to_json).collect()
         }
         ValueData::Map(_, all) | ValueData::Object(all) => {
-            let entries = all.iter().map(|it| (it.key.to_string(), json(&it.value)));
+            let entries = all
+                .iter()
+                .map(|it| (it.key.to_string(), to_json(&it.value)));
             entries.collect::<Map<_, _>>().into()
         }
         ValueData::Partial(_) | ValueData::Unknown(_) => unreachable!("the value is known"),
@@ -83,20 +85,23 @@ fn json(value: &Value) -> Json {
 }
 
 /// Whether a plan's `after_unknown` structure marks any part of a value as unknown.
-fn is_unknown(unknown: &Json) -> bool {
+fn has_unknown_part(unknown: &Json) -> bool {
     match unknown {
         Json::Bool(it) => *it,
-        Json::Array(all) => all.iter().any(is_unknown),
-        Json::Object(all) => all.values().any(is_unknown),
+        Json::Array(all) => all.iter().any(has_unknown_part),
+        Json::Object(all) => all.values().any(has_unknown_part),
         _ => false,
     }
 }
 
+/// A running tally of how our values compare with Terraform's.
 #[derive(Default)]
 struct Comparison {
+    /// How many values we and the plan both know and agree on.
     equal: usize,
     /// Values that only Terraform knows.
-    unknown: Vec<String>,
+    unknown_to_us: Vec<String>,
+    /// Values on which we disagree with Terraform.
     wrong: Vec<String>,
 }
 
@@ -117,6 +122,7 @@ impl Comparison {
                 &Address::parse(address).unwrap(),
                 "input",
             );
+            // Compare a map entry by entry, so that one unknown entry doesn't hide the others.
             if let Json::Object(unknown_entries) = unknown {
                 let entries = planned.as_object().unwrap();
                 let names: BTreeSet<_> = entries.keys().chain(unknown_entries.keys()).collect();
@@ -134,21 +140,24 @@ impl Comparison {
                     self.add(address, (planned, unknown, applied), ours.as_ref());
                 }
             } else if ours.is_some() || !planned.is_null() {
+                // The condition skips resources that have no `input` on either side.
                 self.add(address, (planned, unknown, applied), ours.as_ref());
             }
         }
     }
 
+    /// Tallies one value. The tuple holds the corresponding parts of a [`PlannedInput`], and `name`
+    /// identifies the value in failure messages.
     fn add(
         &mut self,
         name: &str,
         (planned, unknown, applied): (&Json, &Json, &Json),
         ours: Option<&Value>,
     ) {
-        let is_unknown = is_unknown(unknown);
-        let Some(ours) = ours.filter(|it| it.is_wholly_known()).map(json) else {
+        let is_unknown = has_unknown_part(unknown);
+        let Some(ours) = ours.filter(|it| it.is_wholly_known()).map(to_json) else {
             if !is_unknown {
-                self.unknown.push(format!("{name} = {planned}"));
+                self.unknown_to_us.push(format!("{name} = {planned}"));
             }
             return;
         };
@@ -163,13 +172,13 @@ impl Comparison {
 
     /// Asserts that no value is wrong, and that at most 5% of those Terraform knows are unknown to
     /// us.
-    fn finish(self) {
+    fn assert_agrees(self) {
         assert_eq!(self.wrong, Vec::<String>::new());
-        let known = self.equal + self.unknown.len();
+        let known = self.equal + self.unknown_to_us.len();
         assert!(
-            self.unknown.len() * 20 <= known,
+            self.unknown_to_us.len() * 20 <= known,
             "unknown: {:#?}",
-            self.unknown
+            self.unknown_to_us
         );
     }
 }
@@ -190,8 +199,9 @@ fn values_in_modules_match_terraform() {
     write_files(directory.path(), MODULES);
     let mut comparison = Comparison::default();
     comparison.compare(&theirs, &analyze(directory.path(), "."), ".");
+    // Guard against passing because hardly anything was compared.
     assert!(comparison.equal >= 300, "only {} values", comparison.equal);
-    comparison.finish();
+    comparison.assert_agrees();
 }
 
 #[test]
@@ -208,11 +218,11 @@ fn values_from_variable_files_match_terraform() {
     write_files(directory.path(), VARIABLES);
     let mut comparison = Comparison::default();
     comparison.compare(&theirs, &analyze(directory.path(), "."), ".");
-    comparison.finish();
+    comparison.assert_agrees();
 }
 
 #[test]
-fn values_in_each_workspace_match_terraform() {
+fn values_in_each_terraform_workspace_match_terraform() {
     const WORKSPACE: &str = include_str!("modules/workspace.txt");
     let [default, dev] = terraform::recorded("workspaces", || {
         let directory = tempfile::tempdir().unwrap();
@@ -237,6 +247,7 @@ fn values_in_each_workspace_match_terraform() {
     let snapshot = analyze(root, ".");
     let mut comparison = Comparison::default();
     comparison.compare(&default, &snapshot, ".");
+    // Each Terraform workspace with state is its own stack, named `DIRECTORY@WORKSPACE`.
     comparison.compare(&dev, &snapshot, ".@dev");
-    comparison.finish();
+    comparison.assert_agrees();
 }

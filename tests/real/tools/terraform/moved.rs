@@ -1,5 +1,7 @@
-//! Tests that `moved` and `removed` blocks have the same effect as in Terraform, which applies
-//! `moved/before.txt` and then plans `moved/after.txt`.
+//! Tests that `moved` and `removed` blocks take each resource to the same address as in Terraform.
+//!
+//! For the recording, Terraform applied the configuration in `moved/before.txt`, and then planned
+//! the one in `moved/after.txt`, which has those blocks.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -38,34 +40,40 @@ fn plan_moves() -> BTreeMap<String, Option<String>> {
 
 #[test]
 fn resources_move_to_the_addresses_that_terraform_plans() {
-    let theirs = terraform::recorded("moved", plan_moves);
+    let planned_moves = terraform::recorded("moved", plan_moves);
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path();
     write_files(root, include_str!("moved/after.txt"));
+    // The recording's keys are the addresses in the state that Terraform planned against.
     write_state(
         &root.join("terraform.tfstate"),
-        theirs.keys().map(|it| &**it),
+        planned_moves.keys().map(|it| &**it),
     );
 
     let snapshot = analyze(root, ".");
     let stack = snapshot.stacks.plan_at(0);
-    let (mut unknown, mut wrong) = (Vec::new(), Vec::new());
-    for (at, row) in stack.rows.unpack_all().iter_enumerated() {
-        let before = stack.address(at).to_string();
-        let after = match (&row.change.identity_after, &row.extras.moved_to) {
+    let (mut missed_removals, mut wrong) = (Vec::new(), Vec::new());
+    for (id, instance) in stack.rows.unpack_all().iter_enumerated() {
+        let before = stack.address(id).to_string();
+        // Our prediction, in the same form as the recording.
+        let after = match (&instance.change.identity_after, &instance.extras.moved_to) {
             (IdentityAfter::Gone, _) => None,
             (_, Some(moved)) => Some(moved.to_string()),
             (_, None) => Some(before.clone()),
         };
-        match theirs.get(&before) {
+        match planned_moves.get(&before) {
             Some(expected) if *expected == after => {}
-            // The analysis couldn't tell that this resource is removed, which is tolerated for up
-            // to 5% of them.
-            Some(None) if row.extras.moved_to.is_none() => unknown.push(before),
+            // Terraform removes the resource, but we predict that it stays where it is.
+            Some(None) if instance.extras.moved_to.is_none() => missed_removals.push(before),
             expected => wrong.push(format!("{before}: {after:?}, not {expected:?}")),
         }
     }
     assert_eq!(wrong, Vec::<String>::new());
-    assert!(unknown.len() * 20 <= theirs.len(), "unknown: {unknown:#?}");
-    assert_eq!(stack.rows.len(), theirs.len());
+    // Up to 5% of the resources may be removals that we missed.
+    assert!(
+        missed_removals.len() * 20 <= planned_moves.len(),
+        "missed: {missed_removals:#?}"
+    );
+    // The loop above must have seen every resource.
+    assert_eq!(stack.rows.len(), planned_moves.len());
 }

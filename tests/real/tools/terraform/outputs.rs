@@ -1,8 +1,12 @@
-//! Tests references to missing outputs of another stack against a real plan.
+//! Tests that `missing-output` is reported exactly for the references that are certain to fail a
+//! real plan.
 //!
-//! Each reference in `outputs.txt` has a unique name that states the expected result: `fails_…`
-//! fails the plan, and `passes_…` doesn't. `unproven_…` also fails it, but that can only be seen
-//! from the output values.
+//! In `outputs.txt`, stack `app` refers to outputs of stack `net` in many ways. Each reference uses
+//! a unique output name, whose prefix states the expected result:
+//!
+//! - `fails_…` fails the plan, and must be reported.
+//! - `passes_…` doesn't fail the plan, and must not be reported.
+//! - `unproven_…` fails the plan, but isn't reported, because only the outputs' values show that.
 
 use std::collections::BTreeSet;
 
@@ -17,7 +21,7 @@ use crate::tools::terraform::analyze;
 const STACKS: &str = include_str!("outputs.txt");
 
 /// Returns the words in `text` that start with one of `prefixes`, in lowercase.
-fn names(text: &str, prefixes: &[&str]) -> BTreeSet<String> {
+fn words_with_prefix(text: &str, prefixes: &[&str]) -> BTreeSet<String> {
     text.to_lowercase()
         .split(|character: char| !character.is_alphabetic() && character != '_')
         .filter(|word| prefixes.iter().any(|prefix| word.starts_with(prefix)))
@@ -25,14 +29,15 @@ fn names(text: &str, prefixes: &[&str]) -> BTreeSet<String> {
         .collect()
 }
 
-/// Returns the reference name that an error highlights, or else the one elsewhere on its line.
+/// Returns the output name that an error's source `snippet` highlights, or else the one elsewhere
+/// on its line.
 fn failing_name(snippet: &Json) -> String {
     let line = snippet["code"].as_str().unwrap();
     let [start, end] = ["highlight_start_offset", "highlight_end_offset"]
         .map(|key| snippet[key].as_u64().unwrap() as usize);
     let mut texts = [&line[start..end], line].into_iter();
     texts
-        .find_map(|text| names(text, &["fails_", "passes_", "unproven_"]).pop_first())
+        .find_map(|text| words_with_prefix(text, &["fails_", "passes_", "unproven_"]).pop_first())
         .expect(line)
 }
 
@@ -40,15 +45,11 @@ fn failing_name(snippet: &Json) -> String {
 fn plan_errors(tool: Tool) -> BTreeSet<String> {
     let directory = tempfile::tempdir().unwrap();
     write_files(directory.path(), STACKS);
-    let [owner, reader] = ["net", "app"].map(|stack| directory.path().join(stack));
-    tool.run(&owner, &["init"], &[]);
-    tool.run(&owner, &["apply", "-auto-approve"], &[]);
-    tool.run(&reader, &["init"], &[]);
-    let log = tool
-        .command(&reader)
-        .args(["plan", "-json"])
-        .output()
-        .unwrap();
+    let [net, app] = ["net", "app"].map(|stack| directory.path().join(stack));
+    tool.run(&net, &["init"], &[]);
+    tool.run(&net, &["apply", "-auto-approve"], &[]);
+    tool.run(&app, &["init"], &[]);
+    let log = tool.command(&app).args(["plan", "-json"]).output().unwrap();
     String::from_utf8(log.stdout)
         .unwrap()
         .lines()
@@ -58,11 +59,15 @@ fn plan_errors(tool: Tool) -> BTreeSet<String> {
         .collect()
 }
 
+/// Validates the prefixes in `outputs.txt`, which the next test relies on.
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn real_plan_fails_on_exactly_the_references_labeled_as_failing() {
+fn real_plan_fails_on_exactly_the_output_references_marked_as_failing() {
     with_each_tool(|tool| {
-        assert_eq!(plan_errors(tool), names(STACKS, &["fails_", "unproven_"]));
+        assert_eq!(
+            plan_errors(tool),
+            words_with_prefix(STACKS, &["fails_", "unproven_"])
+        );
     });
 }
 
@@ -78,5 +83,8 @@ fn missing_output_is_reported_only_for_references_certain_to_fail() {
             .replace("Stack `net` has no output named `", "");
         name.trim_end_matches('`').to_owned()
     });
-    assert_eq!(BTreeSet::from_iter(reported), names(STACKS, &["fails_"]));
+    assert_eq!(
+        BTreeSet::from_iter(reported),
+        words_with_prefix(STACKS, &["fails_"])
+    );
 }

@@ -1,7 +1,10 @@
-//! Tests that the predicted identities match the real plans in `tests/data/cases/planned`.
+//! Tests that the identity we predict for each resource after the next apply matches the real plans
+//! in `tests/data/cases/planned`. An *identity* is an ID, such as an ARN, plus an optional realm
+//! tag.
 //!
-//! Each case ends with a `#- PLANNED` section, which has one `ADDRESS RESULT` line per resource.
-//! The result is its realm and ID after the apply, or a word such as `destroyed`.
+//! Each case is a configuration and a state, followed by a `#- PLANNED` section with the real
+//! plan's result for each resource, such as `aws_sqs_queue.jobs realm=blue id=unknown` or
+//! `aws_sqs_queue.old destroyed`. A case's file name starts with its two-digit number.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -16,16 +19,16 @@ use gantrycd_support::terraform;
 use crate::tools::terraform::analyze;
 
 /// The `(case number, address)` of each resource that the real plan knows more about than we do.
-const UNKNOWN: [(&str, &str); 2] = [
+const UNKNOWN_TO_US: [(&str, &str); 2] = [
     // We never read attributes from the state that aren't needed for identity.
     ("14", "aws_sqs_queue.jobs"),
-    // The module's source isn't a literal, and `init` hasn't recorded it.
+    // The module's source isn't a literal, and `terraform init` hasn't recorded it.
     ("17", "module.jobs.aws_sqs_queue.this"),
 ];
 
 /// The `(case number, address, queue name)` of each queue whose ARN the real plan doesn't know. We
 /// derive it from the name, and from the region and account in the state.
-const PREDICTED: [(&str, &str, &str); 3] = [
+const ARN_KNOWN_ONLY_TO_US: [(&str, &str, &str); 3] = [
     ("05", "module.mail.aws_sqs_queue.this", "mail"),
     ("07", "aws_sqs_queue.jobs", "shop-jobs"),
     ("10", "aws_sqs_queue.jobs", "jobs"),
@@ -47,7 +50,7 @@ fn describe_id(realm: Option<&str>, id: &str) -> String {
 }
 
 /// Returns the predicted identity and action for each resource instance in the first stack, keyed
-/// by its address after the apply.
+/// by its address after the apply. The identity is formatted as in a `#- PLANNED` section.
 pub fn predictions(snapshot: &Snapshot) -> BTreeMap<String, (String, Action)> {
     let stack = snapshot.stacks.plan_at(0);
     let rows = stack.rows.unpack_all().iter_enumerated();
@@ -57,18 +60,21 @@ pub fn predictions(snapshot: &Snapshot) -> BTreeMap<String, (String, Action)> {
     rows.map(|(at, row)| {
         let reason = snapshot
             .planned_outcome(RowRef {
-                stack: snapshot.stacks.plan_at(0).id,
+                stack: stack.id,
                 row: at,
             })
             .change
             .reason()
             .unwrap();
-        let is_unknown = matches!(reason, PlanReason::UnknownTags | PlanReason::IgnoresTags);
+        let has_unknown_tags = matches!(reason, PlanReason::UnknownTags | PlanReason::IgnoresTags);
         let identity = match (&row.change.identity_after, row.change.action) {
             (IdentityAfter::Gone, Action::Destroy) => "destroyed".to_owned(),
             (IdentityAfter::Gone, Action::Forget) => "forgotten".to_owned(),
             (IdentityAfter::Changed(identity), _) => describe(identity),
-            (IdentityAfter::Unchanged, effect) if effect != Action::Unknown && !is_unknown => {
+            (IdentityAfter::Unchanged, action)
+                if action != Action::Unknown && !has_unknown_tags =>
+            {
+                // `claim` is the identity according to the state.
                 describe(row.claim.as_ref().unwrap())
             }
             _ => "unknown".to_owned(),
@@ -89,27 +95,30 @@ fn predicted_identities_match_the_recorded_plans() {
         let Some((files, plan)) = text.split_once("#- PLANNED\n") else {
             continue;
         };
+        let number = &name[..2];
         let directory = tempfile::tempdir().unwrap();
         terraform::write_files(directory.path(), files);
         let snapshot = analyze(directory.path(), ".");
-        let mut predictions = predictions(&snapshot);
+        let mut unmatched = predictions(&snapshot);
         for (address, mut theirs) in plan.lines().filter_map(|line| line.split_once(' ')) {
-            let mut ours = predictions
+            let mut ours = unmatched
                 .remove(address)
-                .map_or("unknown".to_owned(), |it| it.0);
-            if UNKNOWN.contains(&(&name[..2], address)) {
+                .map_or("unknown".to_owned(), |(identity, _)| identity);
+            if UNKNOWN_TO_US.contains(&(number, address)) {
                 theirs = "unknown";
             } else if ours == "unknown" {
+                // A new resource has no predicted ID, but its configuration shows its realm.
                 let config = snapshot.declared_config(
                     snapshot.stacks.plan_at(0).id,
                     &Address::parse(address).unwrap(),
                 );
                 ours = describe_id(config.unwrap().realm_tag().text(), "unknown");
             }
-            let predicted = PREDICTED
+            // If we derive an ARN that the plan doesn't know, it must be the listed one.
+            let derived = ARN_KNOWN_ONLY_TO_US
                 .iter()
-                .find(|it| (it.0, it.1) == (&name[..2], address));
-            if let Some((.., queue)) = predicted {
+                .find(|(case, resource, _)| (*case, *resource) == (number, address));
+            if let Some((.., queue)) = derived {
                 ours = ours.replace(
                     &format!("arn:aws:sqs:us-east-1:111122223333:{queue}"),
                     "unknown",
@@ -120,9 +129,10 @@ fn predicted_identities_match_the_recorded_plans() {
             }
             compared += 1;
         }
-        let invented = predictions.into_keys().filter(|it| it.contains("aws_"));
+        // Any AWS resource that is left over was predicted, but isn't in the real plan.
+        let invented = unmatched.into_keys().filter(|it| it.contains("aws_"));
         wrong.extend(invented.map(|address| format!("{name}: {address} does not exist")));
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
-    assert_eq!(compared, 40);
+    assert_eq!(compared, 40, "the cases list 40 resources in total");
 }

@@ -1,7 +1,9 @@
 //! Tests that each resource uses the same provider configuration as in Terraform.
 //!
-//! Modules with every kind of provider configuration are called in every possible way, both from
-//! the root module and from each other.
+//! The test generates the modules in [`MODULES`], each with one resource per provider
+//! configuration. It calls them with every valid `providers` argument, both from the root module
+//! and from each other, and compares our result for each resource with the state that Terraform
+//! wrote. The only provider is the built-in `terraform`, and its only alias is `x`.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -18,6 +20,9 @@ use crate::tools::terraform::analyze;
 
 const SOURCE: &str = "terraform.io/builtin/terraform";
 
+/// Stands in for the alias of a `provider` block that has none.
+const DEFAULT: &str = "";
+
 /// Describes how a generated module declares its provider configurations.
 #[derive(Clone, Copy)]
 struct Module {
@@ -26,40 +31,73 @@ struct Module {
     /// The module's local name for the provider.
     provider: &'static str,
     /// Whether callers must pass the alias `x`, because it is in `configuration_aliases`.
-    wants: bool,
-    /// The alias of each empty `provider` block, where `""` is the default configuration.
+    requires_alias: bool,
+    /// The alias of each empty `provider` block, or [`DEFAULT`].
     blocks: &'static [&'static str],
 }
 
+/// A module that says nothing about providers, apart from requiring one.
+const PLAIN: Module = Module {
+    name: "plain",
+    provider: "terraform",
+    requires_alias: false,
+    blocks: &[],
+};
+
+const RENAMED: Module = Module {
+    name: "renamed",
+    provider: "other",
+    ..PLAIN
+};
+
+const WANTS_ALIAS: Module = Module {
+    name: "wants",
+    requires_alias: true,
+    ..PLAIN
+};
+
+/// The modules that the root module calls.
 const MODULES: [Module; 6] = [
-    module("plain", "terraform", false, &[]),
-    module("renamed", "other", false, &[]),
-    module("wants", "terraform", true, &[]),
-    module("empty", "terraform", false, &[""]),
-    module("aliased", "terraform", false, &["x"]),
-    module("both", "terraform", false, &["", "x"]),
+    PLAIN,
+    RENAMED,
+    WANTS_ALIAS,
+    Module {
+        name: "empty",
+        blocks: &[DEFAULT],
+        ..PLAIN
+    },
+    Module {
+        name: "aliased",
+        blocks: &["x"],
+        ..PLAIN
+    },
+    Module {
+        name: "both",
+        blocks: &[DEFAULT, "x"],
+        ..PLAIN
+    },
 ];
 
-/// The modules that other modules call.
-const LEAVES: [Module; 2] = [MODULES[1], MODULES[2]];
+/// The modules that those modules call in turn.
+const LEAVES: [Module; 2] = [RENAMED, WANTS_ALIAS];
 
-const fn module(
-    name: &'static str,
-    provider: &'static str,
-    wants: bool,
-    blocks: &'static [&'static str],
-) -> Module {
-    Module {
-        name,
-        provider,
-        wants,
-        blocks,
-    }
+/// The `providers` argument of a module call, which names the caller's configurations to pass.
+struct ProvidersArgument {
+    as_default: Option<String>,
+    as_alias: Option<String>,
 }
+
+/// Picks the variant of a module that a call with this `providers` argument uses. Every module is
+/// written in three variants, to a directory named `NAME_VARIANT`:
+///
+/// - `passing` calls [`LEAVES`], passing on any of its configurations.
+/// - `inheriting` does the same, but never passes its default configuration explicitly.
+/// - `leaf` calls nothing.
+type PickVariant = fn(&Module, Option<&ProvidersArgument>) -> &'static str;
 
 impl Module {
     fn has_alias(&self) -> bool {
-        self.wants || self.blocks.contains(&"x")
+        self.requires_alias || self.blocks.contains(&"x")
     }
 
     /// Returns the names of the module's provider configurations, starting with the default one.
@@ -73,9 +111,9 @@ impl Module {
 
     /// Generates the module's provider requirements, its `provider` blocks, and one resource per
     /// configuration.
-    fn header(&self) -> String {
+    fn declarations(&self) -> String {
         let provider = self.provider;
-        let aliases = if self.wants {
+        let aliases = if self.requires_alias {
             format!("      configuration_aliases = [{provider}.x]\n")
         } else {
             String::new()
@@ -91,7 +129,7 @@ impl Module {
         "#};
         for alias in self.blocks {
             let alias = match *alias {
-                "" => String::new(),
+                DEFAULT => String::new(),
                 alias => format!("\n  alias = \"{alias}\"\n"),
             };
             _ = writeln!(text, r#"provider "{provider}" {{{alias}}}"#);
@@ -106,67 +144,77 @@ impl Module {
         text
     }
 
-    /// Generates a call to each of `modules` for every valid `providers` argument. `callers` lists
-    /// the configurations that the calling module can pass.
-    fn calls(modules: &[Module], callers: &[String], kind: PickVariant) -> String {
+    /// Generates a call to each of `modules` for every valid `providers` argument. `available`
+    /// lists the configurations that the calling module can pass.
+    fn calls(modules: &[Module], available: &[String], pick_variant: PickVariant) -> String {
         let mut text = String::new();
         for called in modules {
-            for (at, map) in called.maps(callers).iter().enumerate() {
-                let (name, kind, map) = (called.name, kind(called, map), called.argument(map));
+            for (at, argument) in called.valid_arguments(available).iter().enumerate() {
+                let name = called.name;
+                let variant = pick_variant(called, argument.as_ref());
+                let providers = called.format_argument(argument.as_ref());
                 text += &formatdoc! {r#"
                     module "{name}_{at}" {{
-                      source = "../{name}_{kind}"
-                    {map}}}
+                      source = "../{name}_{variant}"
+                    {providers}}}
                 "#};
             }
         }
         text
     }
 
-    /// Returns every valid `providers` argument for this module, given the caller's configurations.
-    fn maps(&self, callers: &[String]) -> Vec<ProvidersArgument> {
-        let with_nothing = || callers.iter().cloned().map(Some).chain([None]);
-        let mut maps = Vec::new();
-        if !self.wants {
-            maps.push(None);
+    /// Returns every valid way to pass the `available` configurations to this module. `None` is a
+    /// call without a `providers` argument.
+    fn valid_arguments(&self, available: &[String]) -> Vec<Option<ProvidersArgument>> {
+        let choices = || available.iter().cloned().map(Some).chain([None]);
+        let mut arguments = Vec::new();
+        if !self.requires_alias {
+            arguments.push(None);
         }
-        for default in with_nothing() {
-            for alias in with_nothing() {
-                match alias.is_some() {
-                    true if !self.has_alias() => {}
-                    false if self.wants => {}
-                    _ => maps.push(Some((default.clone(), alias))),
+        for as_default in choices() {
+            for as_alias in choices() {
+                let is_valid = match as_alias {
+                    Some(_) => self.has_alias(),
+                    None => !self.requires_alias,
+                };
+                if is_valid {
+                    let as_default = as_default.clone();
+                    arguments.push(Some(ProvidersArgument {
+                        as_default,
+                        as_alias,
+                    }));
                 }
             }
         }
-        maps
+        arguments
     }
 
     /// Formats a `providers` argument as HCL.
-    fn argument(&self, map: &ProvidersArgument) -> String {
-        let Some((default, alias)) = map else {
+    fn format_argument(&self, argument: Option<&ProvidersArgument>) -> String {
+        let Some(ProvidersArgument {
+            as_default,
+            as_alias,
+        }) = argument
+        else {
             return String::new();
         };
         let provider = self.provider;
-        let default = default.iter().map(|it| format!("    {provider} = {it}\n"));
-        let alias = alias.iter().map(|it| format!("    {provider}.x = {it}\n"));
+        let default = as_default
+            .iter()
+            .map(|it| format!("    {provider} = {it}\n"));
+        let alias = as_alias
+            .iter()
+            .map(|it| format!("    {provider}.x = {it}\n"));
         let entries: String = default.chain(alias).collect();
         format!("  providers = {{\n{entries}  }}\n")
     }
 
-    /// Whether the module has a default configuration that it can pass on explicitly. Terraform
-    /// doesn't allow that for one that is only inherited.
-    fn has_default(&self, map: &ProvidersArgument) -> bool {
-        self.blocks.contains(&"") || map.as_ref().is_some_and(|it| it.0.is_some())
+    /// Whether the module, called with `argument`, may pass on its default configuration
+    /// explicitly. Terraform doesn't allow that for a configuration that is only inherited.
+    fn can_pass_default(&self, argument: Option<&ProvidersArgument>) -> bool {
+        self.blocks.contains(&DEFAULT) || argument.is_some_and(|it| it.as_default.is_some())
     }
 }
-
-/// A module call's optional `providers` argument: the configurations passed as the default and as
-/// the alias `x`.
-type ProvidersArgument = Option<(Option<String>, Option<String>)>;
-
-/// Picks which variant of a module a call uses. See [`write_modules`] for the variants.
-type PickVariant = fn(&Module, &ProvidersArgument) -> &'static str;
 
 /// Returns each resource's provider configuration according to Terraform's state. For example,
 /// `module.a.default.x` is the alias `x` declared in `module.a`.
@@ -184,14 +232,14 @@ fn recorded_providers(root: &Path) -> BTreeMap<String, String> {
 }
 
 /// Like [`recorded_providers`], but according to our analysis. Unknown providers are left out.
-fn providers(stack: &Stack) -> BTreeMap<String, String> {
+fn resolved_providers(stack: &Stack) -> BTreeMap<String, String> {
     let tree = stack.tree.as_ref().unwrap();
     let mut found = BTreeMap::new();
     for (node, it) in tree.nodes().iter_enumerated() {
         for resource in it.module.resources() {
-            let wanted = it.module.provider_of(resource).unwrap();
+            let reference = it.module.provider_of(resource).unwrap();
             let (_, _, name) = resource.base().block().resource().unwrap();
-            let provider = match tree.lookup_provider(node, wanted) {
+            let provider = match tree.lookup_provider(node, reference) {
                 ProviderLookup::Block { node, position, .. } => {
                     let alias = tree.provider(node, position).attribute("alias");
                     let alias = alias.and_then(|it| Some(format!(".{}", it.value.literal()?.0)));
@@ -200,55 +248,60 @@ fn providers(stack: &Stack) -> BTreeMap<String, String> {
                 ProviderLookup::Implicit => default_of(tree, NodeId::ROOT),
                 ProviderLookup::Unknown => continue,
             };
-            found.insert(format!("{}.{name}", path(tree, node)), provider);
+            found.insert(format!("{}.{name}", module_address(tree, node)), provider);
         }
     }
     found
 }
 
-fn path(tree: &ModuleTree, node: NodeId) -> String {
+/// Returns an address such as `module.a.module.b`.
+fn module_address(tree: &ModuleTree, node: NodeId) -> String {
     let names = tree.call_path(node);
     let steps: Vec<_> = names.iter().map(|it| format!("module.{it}")).collect();
     steps.join(".")
 }
 
+/// Names a module's default configuration as [`recorded_providers`] does.
 fn default_of(tree: &ModuleTree, node: NodeId) -> String {
     match node {
         NodeId::ROOT => "default".to_owned(),
-        node => format!("{}.default", path(tree, node)),
+        node => format!("{}.default", module_address(tree, node)),
     }
 }
 
-/// Writes a root module with the given `provider` blocks to `root/`, and three variants of every
-/// other module:
-///
-/// - `NAME_given` calls [`LEAVES`] with any of its configurations.
-/// - `NAME_inheriting` does the same, but never passes its default configuration explicitly.
-/// - `NAME_leaf` calls nothing.
-fn write_modules(directory: &Path, blocks: &'static [&'static str], kind: PickVariant) {
+/// Writes a root module with the given `provider` blocks to `root/`, and the three variants of
+/// every other module.
+fn write_modules(directory: &Path, blocks: &'static [&'static str], pick_variant: PickVariant) {
     let write = |name: &str, text: String| {
         fs::create_dir(directory.join(name)).unwrap();
         fs::write(directory.join(name).join("main.tf"), text).unwrap();
     };
-    let root = module("root", "terraform", false, blocks);
-    let calls = Module::calls(&MODULES, &root.configurations(), kind);
-    write("root", root.header() + &calls);
-    let leaf: PickVariant = |_, _| "leaf";
-    for it in MODULES {
-        let leaves = |callers: &[String]| Module::calls(&LEAVES, callers, leaf);
-        let all = it.configurations();
-        let name = |kind| format!("{}_{kind}", it.name);
-        write(&name("given"), it.header() + &leaves(&all));
-        write(&name("inheriting"), it.header() + &leaves(&all[1..]));
-        write(&name("leaf"), it.header());
+    let root = Module {
+        name: "root",
+        blocks,
+        ..PLAIN
+    };
+    let calls = Module::calls(&MODULES, &root.configurations(), pick_variant);
+    write("root", root.declarations() + &calls);
+    for module in MODULES {
+        let call_leaves = |available: &[String]| Module::calls(&LEAVES, available, |_, _| "leaf");
+        let all = module.configurations();
+        let without_default = &all[1..];
+        let name = |variant| format!("{}_{variant}", module.name);
+        write(&name("passing"), module.declarations() + &call_leaves(&all));
+        write(
+            &name("inheriting"),
+            module.declarations() + &call_leaves(without_default),
+        );
+        write(&name("leaf"), module.declarations());
     }
 }
 
 #[test]
 fn resources_use_the_same_provider_configuration_as_in_terraform() {
-    let by_default: PickVariant = |module, map| {
-        if module.has_default(map) {
-            "given"
+    let nested: PickVariant = |module, argument| {
+        if module.can_pass_default(argument) {
+            "passing"
         } else {
             "inheriting"
         }
@@ -256,12 +309,14 @@ fn resources_use_the_same_provider_configuration_as_in_terraform() {
     // Each case is the recording's name, the root module's `provider` blocks, and the variant to
     // call.
     let cases: [(&str, &[&str], PickVariant); 2] = [
-        ("providers_of_nested_modules", &["", "x"], by_default),
+        // Two levels of module calls.
+        ("providers_of_nested_modules", &[DEFAULT, "x"], nested),
+        // One level, below a root module whose default configuration is implicit.
         ("providers_of_modules", &["x"], |_, _| "leaf"),
     ];
-    for (name, blocks, kind) in cases {
+    for (name, blocks, pick_variant) in cases {
         let directory = tempfile::tempdir().unwrap();
-        write_modules(directory.path(), blocks, kind);
+        write_modules(directory.path(), blocks, pick_variant);
         let root = directory.path().join("root");
         let theirs = terraform::recorded(name, || {
             terraform::apply(&root);
@@ -270,6 +325,6 @@ fn resources_use_the_same_provider_configuration_as_in_terraform() {
         let snapshot = analyze(directory.path(), "root");
         let mut stacks = snapshot.stacks.plan_all();
         let stack = stacks.find(|it| &*it.name == "root").unwrap();
-        assert_eq!(providers(stack), theirs);
+        assert_eq!(resolved_providers(stack), theirs);
     }
 }

@@ -1,7 +1,10 @@
-//! Tests predictions against what really happens when random configurations are applied to the
-//! simulated AWS, edited, and planned.
+//! Tests our predictions for random edits against what Terraform and OpenTofu really did.
 //!
-//! The plan is applied too, because the ARNs of new objects aren't known until then.
+//! For each seed, a generated configuration was applied to a simulated AWS, edited, and applied
+//! again. Given the edited configuration and the old state, we predict each resource's action and
+//! its identity (its ID and realm) after the apply. A prediction may be unknown, but never wrong.
+//!
+//! The tests are at the end. Most of this file records the runs.
 
 mod configuration;
 
@@ -30,9 +33,11 @@ const BATCH: usize = 25;
 /// What Terraform or OpenTofu did with one configuration. Each map is keyed by resource address.
 #[derive(Default, PartialEq, Debug, Serialize, Deserialize)]
 struct Run {
+    /// The state after the first apply.
     before: BTreeMap<String, Object>,
     /// The plan's `delete` and `forget` actions.
     actions: BTreeMap<String, String>,
+    /// The state after applying the edit.
     after: BTreeMap<String, Object>,
 }
 
@@ -40,26 +45,54 @@ impl Run {
     /// Infers the real action for a resource that the plan neither deletes nor forgets. Moves
     /// aren't recorded, so at a new address `predicted` is accepted unless the ARNs contradict it.
     fn action_of_kept_resource(&self, address: &str, predicted: Action) -> Action {
-        let arn = &self.after[address].0;
-        let is_old_arn = self.before.values().any(|object| object.0 == *arn);
+        let arn = &self.after[address].arn;
+        let is_old_arn = self.before.values().any(|object| object.arn == *arn);
         match (self.before.get(address), predicted) {
-            (Some(object), _) if object.0 != *arn => Action::Rename,
+            // The ARN changed without a delete, so the object was renamed in place.
+            (Some(object), _) if object.arn != *arn => Action::Rename,
+            // The object existed before, at this address or another.
             (_, Action::Keep | Action::Update) if is_old_arn => predicted,
             (Some(_), _) => Action::Keep,
+            // The resource may have been moved and renamed at once.
             (None, Action::Rename) if !is_old_arn => predicted,
             (None, _) => Action::Create,
         }
     }
 }
 
-/// A resource instance in the compact form used by the recordings. The fields are:
-///
-/// - its ARN
-/// - the `[ID, realm]` tag values in `tags` and in `tags_all`, if it is taggable
-/// - whether it is tainted
-/// - its `skip_destroy` flag
-#[derive(PartialEq, Debug, Serialize, Deserialize)]
-struct Object(String, Option<[[Json; 2]; 2]>, bool, bool);
+/// The parts of a resource instance that affect its identity.
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
+#[serde(from = "CompactObject", into = "CompactObject")]
+struct Object {
+    arn: String,
+    /// `None` if the resource type has no tags.
+    tags: Option<Tags>,
+    is_tainted: bool,
+    skip_destroy: bool,
+}
+
+/// The values of the `[ID, realm]` tags, first in `tags` and then in `tags_all`.
+type Tags = [[Json; 2]; 2];
+
+/// The fields of an [`Object`] as an array, which keeps the recordings small.
+type CompactObject = (String, Option<Tags>, bool, bool);
+
+impl From<CompactObject> for Object {
+    fn from((arn, tags, is_tainted, skip_destroy): CompactObject) -> Self {
+        Self {
+            arn,
+            tags,
+            is_tainted,
+            skip_destroy,
+        }
+    }
+}
+
+impl From<Object> for CompactObject {
+    fn from(it: Object) -> Self {
+        (it.arn, it.tags, it.is_tainted, it.skip_destroy)
+    }
+}
 
 impl Object {
     fn from_instance(instance: &Json) -> Self {
@@ -69,16 +102,21 @@ impl Object {
         let tags = attributes
             .get("tags_all")
             .map(|_| ["tags", "tags_all"].map(tags));
-        Self(
+        Self {
             arn,
             tags,
-            instance["status"] == "tainted",
-            instance["skip_destroy"] == true,
-        )
+            is_tainted: instance["status"] == "tainted",
+            skip_destroy: instance["skip_destroy"] == true,
+        }
     }
 
     fn to_instance(&self) -> Json {
-        let Self(arn, tags, is_tainted, skip_destroy) = self;
+        let Self {
+            arn,
+            tags,
+            is_tainted,
+            skip_destroy,
+        } = self;
         let mut attributes = json!({ "arn": arn });
         for (name, [id, realm]) in ["tags", "tags_all"].into_iter().zip(tags.iter().flatten()) {
             attributes[name] = json!({ IDENTITY_TAG: id, REALM_TAG: realm });
@@ -97,7 +135,8 @@ fn split_address(address: &str) -> (usize, String) {
     (position.parse().unwrap(), address.to_owned())
 }
 
-/// Calls `visit` with each managed instance in the state, and writes back any changes it makes.
+/// Calls `visit` with each managed instance in the state and its [`split_address`], and writes back
+/// any changes it makes.
 fn visit_state(root: &Path, mut visit: impl FnMut((usize, String), &mut Json)) {
     let path = root.join("terraform.tfstate");
     let mut state: Json = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
@@ -135,14 +174,15 @@ fn run_batch(tool: Tool, first_seed: usize) -> Vec<Run> {
         (0..BATCH).map(call).collect::<String>(),
     )
     .unwrap();
-    let write = |is_edited| {
+    let write_configurations = |is_edited| {
         for at in 0..BATCH {
-            let files = configuration::generate(first_seed + at, is_edited, false);
+            let has_destroy_false = false;
+            let files = configuration::generate(first_seed + at, is_edited, has_destroy_false);
             terraform::write_files(&root.join(format!("c{at}")), &files);
         }
     };
     let mut runs: Vec<_> = (0..BATCH).map(|_| Run::default()).collect();
-    write(false);
+    write_configurations(false);
     aws.apply(root);
     let mut count = 0;
     visit_state(root, |(at, address), instance| {
@@ -154,7 +194,7 @@ fn run_batch(tool: Tool, first_seed: usize) -> Vec<Run> {
             .before
             .insert(address, Object::from_instance(instance));
     });
-    write(true);
+    write_configurations(true);
     for change in aws.plan(root)["resource_changes"].as_array().unwrap() {
         let mut actions = change["change"]["actions"].as_array().unwrap().iter();
         if let Some(action) = actions.find(|it| *it == "delete" || *it == "forget") {
@@ -164,6 +204,7 @@ fn run_batch(tool: Tool, first_seed: usize) -> Vec<Run> {
                 .insert(address, action.as_str().unwrap().to_owned());
         }
     }
+    // Apply the plan too, because the ARNs of new objects aren't known until then.
     aws.run(root, &["apply", "-no-color", "plan"]);
     visit_state(root, |(at, address), instance| {
         runs[at]
@@ -177,7 +218,7 @@ fn run_batch(tool: Tool, first_seed: usize) -> Vec<Run> {
 /// Replaces random VPC IDs with sequential numbers, so that runs are reproducible.
 fn number_random_ids(run: &mut Run) {
     let mut numbers = HashMap::new();
-    for Object(arn, ..) in run.before.values_mut().chain(run.after.values_mut()) {
+    for Object { arn, .. } in run.before.values_mut().chain(run.after.values_mut()) {
         if let Some((prefix, id)) = arn.split_once(":vpc/") {
             let next = numbers.len();
             *arn = format!(
@@ -219,20 +260,29 @@ fn analyze_stack(root: &Path, files: &str, state: &BTreeMap<String, Object>) -> 
     analyze(root, ".")
 }
 
-/// Asserts that no prediction contradicts the runs, and returns how many identities were
-/// `(predicted, unknown)`. With `has_destroy`, some resources set `destroy = false`.
-fn compare(tool: Tool, runs: &[Run], has_destroy: bool) -> (usize, usize) {
+/// How many identities we could and couldn't predict. The tests pin these numbers, so that they
+/// can't pass by predicting less.
+struct IdentityCounts {
+    known: usize,
+    unknown: usize,
+}
+
+/// Asserts that no prediction contradicts the runs. `has_destroy_false` says whether they were
+/// recorded with `destroy = false` on some resources.
+fn compare(tool: Tool, runs: &[Run], has_destroy_false: bool) -> IdentityCounts {
     let program = tool.name();
     let (mut known, mut unknown, mut wrong) = (0, 0, Vec::new());
     for (seed, run) in runs.iter().enumerate() {
         let directory = tempfile::tempdir().unwrap();
-        let files = configuration::generate(seed, true, has_destroy);
+        let is_edited = true;
+        let files = configuration::generate(seed, is_edited, has_destroy_false);
         let files = formatdoc! {"
             {files}#- gantrycd.hcl
             states {{
               tool = {program:?}
             }}
         "};
+        // The real identities are those in the state after the apply.
         let after = analyze_stack(directory.path(), &files, &run.after);
         let applied = after.stacks.plan_at(0);
         let identities: HashMap<_, _> = (applied.records().zip(applied.rows.unpack_all()))
@@ -246,17 +296,18 @@ fn compare(tool: Tool, runs: &[Run], has_destroy: bool) -> (usize, usize) {
         let predictions = predictions(&analyze_stack(directory.path(), &files, &run.before));
         // A new resource only has a prediction if we know which object it will manage, so count the
         // others as unknown.
-        let claims = identities
+        let with_id = identities
             .iter()
             .filter(|(_, identity)| identity.contains("id="));
-        unknown += claims
+        unknown += with_id
             .filter(|(address, _)| !predictions.contains_key(*address))
             .count();
-        for (address, (identity, effect)) in predictions {
-            let action = run.actions.get(&address).map(String::as_str);
-            let real = match (identities.get(&address), action) {
+        for (address, (identity, action)) in predictions {
+            let recorded_action = run.actions.get(&address).map(String::as_str);
+            // A recorded action is either `delete` or `forget`.
+            let real = match (identities.get(&address), recorded_action) {
                 (Some(identity), None) => {
-                    (&**identity, run.action_of_kept_resource(&address, effect))
+                    (&**identity, run.action_of_kept_resource(&address, action))
                 }
                 (Some(identity), Some("delete")) => (&**identity, Action::Replace),
                 (Some(identity), Some(_)) => (&**identity, Action::Forget),
@@ -264,37 +315,42 @@ fn compare(tool: Tool, runs: &[Run], has_destroy: bool) -> (usize, usize) {
                 (None, Some(_)) => ("forgotten", Action::Forget),
                 (None, None) => ("at another address", Action::Keep),
             };
-            if ![real.0, "unknown"].contains(&&*identity)
-                || ![real.1, Action::Unknown].contains(&effect)
-            {
+            let (real_identity, real_action) = real;
+            let is_identity_wrong = identity != real_identity && identity != "unknown";
+            let is_action_wrong = action != real_action && action != Action::Unknown;
+            if is_identity_wrong || is_action_wrong {
                 wrong.push(format!(
-                    "seed {seed}: {address} is {real:?}, not {identity}, {effect:?}\n{}\n{files}",
+                    "seed {seed}: {address} is {real:?}, not {identity}, {action:?}\n{}\n{files}",
                     json!(run)
                 ));
             }
-            *(if identity == "unknown" {
-                &mut unknown
+            if identity == "unknown" {
+                unknown += 1;
             } else {
-                &mut known
-            }) += 1;
+                known += 1;
+            }
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-    (known, unknown)
+    IdentityCounts { known, unknown }
 }
 
 #[test]
 #[ignore = "slow"]
 fn predicted_identities_and_actions_match_terraform() {
-    let runs = real_runs(Tool::Terraform, 500);
-    assert_eq!(compare(Tool::Terraform, &runs, false), (1981, 145));
+    let (configurations, has_destroy_false) = (500, false);
+    let runs = real_runs(Tool::Terraform, configurations);
+    let counts = compare(Tool::Terraform, &runs, has_destroy_false);
+    assert_eq!((counts.known, counts.unknown), (1981, 145));
 }
 
 #[test]
 #[ignore = "slow"]
 fn predicted_identities_and_actions_match_opentofu() {
-    let runs = real_runs(Tool::OpenTofu, 100);
-    assert_eq!(compare(Tool::OpenTofu, &runs, false), (404, 29));
+    let (configurations, has_destroy_false) = (100, false);
+    let runs = real_runs(Tool::OpenTofu, configurations);
+    let counts = compare(Tool::OpenTofu, &runs, has_destroy_false);
+    assert_eq!((counts.known, counts.unknown), (404, 29));
 }
 
 /// `destroy = false` in a resource requires OpenTofu 1.12, which is newer than the pinned version,
@@ -303,5 +359,7 @@ fn predicted_identities_and_actions_match_opentofu() {
 #[ignore = "slow"]
 fn predictions_with_destroy_false_match_opentofu_1_12() {
     let runs: Vec<Run> = terraform::read_recorded("random_edits_tofu_1_12");
-    assert_eq!(compare(Tool::OpenTofu, &runs, true), (404, 29));
+    let has_destroy_false = true;
+    let counts = compare(Tool::OpenTofu, &runs, has_destroy_false);
+    assert_eq!((counts.known, counts.unknown), (404, 29));
 }

@@ -1,7 +1,8 @@
-//! Tests that after random renames through the language server, Terraform and OpenTofu plan no
-//! resource changes, whichever state they start from.
+//! Tests that renaming symbols through the language server never changes what Terraform and
+//! OpenTofu deploy: after random renames, the plans must have no resource changes.
 //!
-//! Set `GANTRYCD_SEEDS=0..300` to run more seeds.
+//! The generated workspace has a stack `owner` that calls a module, and a stack `reader` that reads
+//! the outputs of `owner`. Set `GANTRYCD_SEEDS=0..300` to run more seeds.
 
 mod configuration;
 
@@ -16,6 +17,8 @@ use gantrycd_support::terraform::write_files;
 use regex::Regex;
 use serde_json::Value as Json;
 
+/// The names that symbols have or can be renamed to. There are few, so that renames often collide
+/// with a current or earlier name.
 const NAMES: [&str; 5] = ["aa", "bb", "cc", "dd", "ee"];
 
 #[test]
@@ -27,6 +30,7 @@ fn random_renames_cause_no_resource_changes_in_the_plan() {
     with_each_tool(|tool| {
         let renames: usize = seeds.clone().map(|seed| run_seed(tool, seed)).sum();
         println!("{tool:?}: {renames} renames");
+        // Refusing a rename is always safe, so make sure that enough of them were accepted.
         assert!(
             renames >= 3 * seeds.clone().count(),
             "only {renames} renames"
@@ -35,7 +39,7 @@ fn random_renames_cause_no_resource_changes_in_the_plan() {
 }
 
 /// Applies a generated workspace, and then runs two rounds of random renames, checking the plans
-/// after each. Returns how many renames the server accepted.
+/// after each. Returns how many renames the language server accepted.
 fn run_seed(tool: Tool, seed: u64) -> usize {
     let (workspace, random) = (Example::empty(), &mut Random(seed));
     let [owner, reader] = ["owner", "reader"].map(|it| workspace.path(it));
@@ -46,9 +50,10 @@ fn run_seed(tool: Tool, seed: u64) -> usize {
         tool.run(stack, &["init", "-no-color"], &[]);
         apply(stack);
     }
+    // Start from an edit that hasn't been applied yet, and only moves or forgets resources.
     let files = write_files(workspace.root(), &edited);
     let (mut log, mut states) = (Vec::new(), Vec::new());
-    for _ in 0..2 {
+    for _round in 0..2 {
         states.push(fs::read(owner.join("terraform.tfstate")).unwrap());
         for _ in 0..4 {
             log.extend(rename_somewhere(workspace.root(), &files, random));
@@ -57,7 +62,9 @@ fn run_seed(tool: Tool, seed: u64) -> usize {
             .iter()
             .map(|it| format!("#- {}\n{}", it.display(), fs::read_to_string(it).unwrap()));
         let context = format!("seed {seed}: {log:#?}\n{}", String::from_iter(texts));
+        // A renamed module call must be installed again.
         tool.run(&owner, &["get", "-no-color"], &[]);
+        // The renames must also be safe for a deployment that skipped the previous round.
         for state in &states {
             fs::write(owner.join("terraform.tfstate"), state).unwrap();
             assert_no_change(tool, &owner, &context);
@@ -65,6 +72,7 @@ fn run_seed(tool: Tool, seed: u64) -> usize {
         apply(&owner);
         assert_no_change(tool, &reader, &context);
     }
+    // The workspace's `.tftest.hcl` file refers to the renamed symbols too, and must still pass.
     tool.run(&owner, &["test", "-no-color"], &[]);
     log.len()
 }
@@ -76,6 +84,8 @@ fn rename_somewhere(root: &Path, files: &[PathBuf], random: &mut Random) -> Vec<
     // block labels.
     let prefix = random.pick(&[r"\b", r#"(?:terraform_data"|module)[ :{]+""#]);
     let pattern = Regex::new(&format!(r"{prefix}({})\b", NAMES.join("|"))).unwrap();
+    // Returns the byte offset and text of each name in a file. Offsets shift with every rename, so
+    // the chosen name is identified by its position in this list.
     let find = |path: &Path| {
         let text = fs::read_to_string(path).unwrap();
         Vec::from_iter(
@@ -99,6 +109,8 @@ fn rename_somewhere(root: &Path, files: &[PathBuf], random: &mut Random) -> Vec<
     renames.collect()
 }
 
+/// Asserts that the plan for `stack` succeeds, and adds, changes and removes no resource. `context`
+/// is printed on failure.
 fn assert_no_change(tool: Tool, stack: &Path, context: &str) {
     let output = tool
         .command(stack)
@@ -110,13 +122,15 @@ fn assert_no_change(tool: Tool, stack: &Path, context: &str) {
         .lines()
         .map(|line| serde_json::from_str::<Json>(line).unwrap());
     let summary = messages.find(|message| message["type"] == "change_summary");
-    let counts = summary.map(|it| ["add", "change", "remove"].map(|key| it["changes"][key] == 0));
+    let is_zero = summary.map(|it| ["add", "change", "remove"].map(|key| it["changes"][key] == 0));
     assert!(
-        output.status.success() && counts == Some([true; 3]),
+        output.status.success() && is_zero == Some([true; 3]),
         "{text}\n{context}"
     );
 }
 
+/// The unit `live/app` passes the output `vpc_id` of `live/network` to its own variable `vpc_id`.
+/// The test renames both the output and the variable.
 #[cfg(unix)]
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
@@ -135,6 +149,7 @@ fn terragrunt_unit_plans_no_change_once_a_renamed_output_is_applied() {
             .unwrap();
         assert_eq!(rename(units.workspace.root(), file, byte, new), Ok(true));
     }
+    // `live/app` now needs the new output, so `live/network` must be applied first.
     let findings = tools::run(units.gantrycd_ls("").arg("check"));
     assert!(findings.contains("apply-order"), "{findings}");
     tools::run(
@@ -142,6 +157,7 @@ fn terragrunt_unit_plans_no_change_once_a_renamed_output_is_applied() {
             .terragrunt("live/network")
             .args(["apply", "-auto-approve"]),
     );
+    // With `-detailed-exitcode`, the command fails if the plan has any change.
     tools::run(
         units
             .terragrunt("live/app")

@@ -1,5 +1,7 @@
-//! Compares the findings for two directories that write to the same state with what the real plan
-//! destroys.
+//! Tests that the `shared-state` finding says how many resources the real plan destroys.
+//!
+//! Each test applies a stack `audit`, and copies it to `logs` without changing its state path.
+//! Applying `logs` would then destroy the resources that only `audit` declares.
 
 use std::path::Path;
 
@@ -12,9 +14,8 @@ use serde_json::Value as Json;
 
 use crate::tools::terraform::analyze;
 
-/// The stack `audit`, which each test copies to `logs` without changing its state path.
+/// The files of stack `audit`, each introduced by a `#- path` line.
 const ORIGINAL: &str = indoc! {r#"
-
     #- audit/main.tf
     terraform {
       backend "local" { path = "../shared.tfstate" }
@@ -23,9 +24,10 @@ const ORIGINAL: &str = indoc! {r#"
     resource "terraform_data" "common" {}
 "#};
 
-/// Returns how many resources the real plan for `logs` destroys, and how many the `shared-state`
-/// finding says it will.
-fn count_destroyed(tool: Tool, root: &Path) -> [usize; 2] {
+/// Asserts that the real plan for `logs` destroys `expected` resources, and that the `shared-state`
+/// finding gives the same number. Having no finding is equivalent to reporting zero.
+#[track_caller]
+fn assert_destroys(tool: Tool, root: &Path, expected: usize) {
     let logs = root.join("logs");
     tool.run(&logs, &["plan", "-out=plan"], &[]);
     let plan = tool.run(&logs, &["show", "-json", "plan"], &[]);
@@ -39,6 +41,7 @@ fn count_destroyed(tool: Tool, root: &Path) -> [usize; 2] {
         .find(|it| it.code == "shared-state" && it.location.path.starts_with(&logs));
     let reported = finding.map_or(0, |finding| {
         assert_eq!(finding.severity, Severity::Error);
+        // The count is the first number in the title.
         finding
             .text
             .title
@@ -46,13 +49,16 @@ fn count_destroyed(tool: Tool, root: &Path) -> [usize; 2] {
             .find_map(|word| word.parse().ok())
             .unwrap()
     });
-    [deleted.count(), reported]
+    assert_eq!(deleted.count(), expected, "the real plan");
+    assert_eq!(reported, expected, "the finding");
 }
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn finding_counts_destroyed_instances_when_a_copy_differs_only_in_for_each_keys() {
+fn copied_stack_with_different_for_each_keys_is_reported_as_destructive() {
     with_each_tool(|tool| {
+        // Both expressions yield the keys `audit` and `common` in the original, but `logs` and
+        // `common` in the copy, so only the instance `audit` is destroyed.
         for names in [
             r#"yamldecode(file("names.yaml"))"#,
             r#"[basename(abspath(path.module)), "common"]"#,
@@ -68,7 +74,8 @@ fn finding_counts_destroyed_instances_when_a_copy_differs_only_in_for_each_keys(
             tool.run(&root.join("audit"), &["init"], &[]);
             tool.run(&root.join("audit"), &["apply", "-auto-approve"], &[]);
             tool.run(&root.join("logs"), &["init"], &[]);
-            assert_eq!(count_destroyed(tool, root), [1, 1], "{names}");
+            println!("keys: {names}");
+            assert_destroys(tool, root, 1);
         }
     });
 }
@@ -80,20 +87,23 @@ fn copied_stack_is_reported_as_destructive_until_it_has_its_own_state() {
         let directory = tempfile::tempdir().unwrap();
         let root = directory.path();
         let (audit, logs) = (root.join("audit"), root.join("logs"));
+        // This also renames the resource `audit`, so the copy destroys its two instances.
         let copy = ORIGINAL.replace("audit", "logs");
         write_files(root, &format!("{ORIGINAL}{copy}"));
         tool.run(&audit, &["init"], &[]);
         tool.run(&audit, &["apply", "-auto-approve"], &[]);
         tool.run(&logs, &["init"], &[]);
-        assert_eq!(count_destroyed(tool, root), [2, 2]);
+        assert_destroys(tool, root, 2);
 
+        // Another Terraform workspace has its own state.
         tool.run(&logs, &["workspace", "new", "blue"], &[]);
-        assert_eq!(count_destroyed(tool, root), [0, 0]);
+        assert_destroys(tool, root, 0);
         tool.run(&logs, &["workspace", "select", "default"], &[]);
-        assert_eq!(count_destroyed(tool, root), [2, 2]);
+        assert_destroys(tool, root, 2);
 
+        // So does a backend with another path.
         write_files(root, &copy.replace("shared", "own"));
         tool.run(&logs, &["init", "-reconfigure"], &[]);
-        assert_eq!(count_destroyed(tool, root), [0, 0]);
+        assert_destroys(tool, root, 0);
     });
 }

@@ -1,8 +1,8 @@
-//! Compares the findings about outputs that a Terragrunt unit reads with the results of real
-//! applies.
+//! Tests findings in Terragrunt units against what the real Terragrunt does: whether reading a
+//! dependency's output fails, and whether a unit is applied at all.
 //!
-//! The cases are in `unit_readers.txt`. Record their applies with
-//! `cargo xtask record_the_readers_of_units`.
+//! In each case in `unit_readers.txt`, the unit `app` reads an output of the unit `net`. Record
+//! their applies with `cargo xtask record_the_readers_of_units`.
 
 use std::collections::BTreeMap;
 use std::process::Output;
@@ -24,9 +24,14 @@ pub const RECORDING: &str = "unit_readers";
 /// The recorded `VALUE: RESULT` lines for each case, keyed by case name.
 pub type Results = BTreeMap<String, Vec<String>>;
 
-/// The text of one case. Its `#> E=VALUE: RESULT` lines give the result of a real apply with the
-/// environment variable `E` set to `VALUE`, and its `#! TEXT` lines are parts of the expected
-/// finding.
+/// The text of one case, which consists of:
+///
+/// - `#= NAME`, which starts the case.
+/// - `#> E=VALUE: RESULT` lines, each with the result of really applying `app` while the
+///   environment variable `E` is `VALUE`. Some configurations depend on that variable.
+/// - `#! TEXT` lines, which are fragments of the one expected finding. Without any, there must be
+///   no finding.
+/// - Files, each introduced by `#- path`.
 pub struct Case(&'static str);
 
 impl Case {
@@ -74,29 +79,31 @@ fn describe_findings(workspace: &Example) -> Vec<String> {
 }
 
 #[test]
-fn warning_about_a_dependency_output_is_reported_only_if_a_real_apply_fails() {
+fn dependency_output_gets_a_warning_only_if_a_real_apply_fails() {
     let recorded: Results = read_recorded(RECORDING);
     assert_eq!(recorded.len(), Case::all().count());
     let mut wrong = Vec::new();
     for case in Case::all() {
         let (name, found) = (case.name(), describe_findings(&case.workspace()));
+        // The results written in the case must be the recorded ones.
         assert_eq!(
             recorded[name],
             Vec::from_iter(case.lines("#> E=")),
             "{name}"
         );
-        let parts = Vec::from_iter(case.lines("#! "));
+        let fragments = Vec::from_iter(case.lines("#! "));
         let fails = recorded[name].iter().any(|it| it.ends_with("fails"));
-        let is_right = match &found[..] {
-            [] => parts.is_empty(),
+        let is_as_expected = match &found[..] {
+            [] => fragments.is_empty(),
+            // If every real apply succeeds, the finding may only be informational.
             [only] => {
-                !parts.is_empty()
-                    && parts.iter().all(|part| only.contains(part))
+                !fragments.is_empty()
+                    && fragments.iter().all(|it| only.contains(it))
                     && (fails || only.starts_with("information"))
             }
             _ => false,
         };
-        wrong.extend((!is_right).then(|| format!("{name}: {found:?}")));
+        wrong.extend((!is_as_expected).then(|| format!("{name}: {found:?}")));
     }
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
@@ -105,62 +112,67 @@ fn warning_about_a_dependency_output_is_reported_only_if_a_real_apply_fails() {
 /// exactly when the real `terragrunt run --all apply` would apply a unit with the same settings.
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn unit_is_checked_exactly_when_terragrunt_applies_it() {
+fn duplicate_in_a_unit_is_reported_only_if_terragrunt_applies_the_unit() {
     programs::require(&["terragrunt", "opentofu"]);
     let exclude = |action| {
         formatdoc! {r#"
             exclude {{
-            if = true
-            actions = ["{action}"]
+              if = true
+              actions = ["{action}"]
             }}"#}
     };
     // Each entry is the contents of `terragrunt.hcl`, and whether Terragrunt applies that unit.
     let units = [
+        // Only an exclusion that covers `apply` stops the unit from being applied.
         (exclude("destroy"), true),
         (exclude("plan"), true),
         (exclude("apply"), false),
         (exclude("all"), false),
         (exclude("all_except_output"), false),
+        // `values` is undefined here, but `try` and `can` guard against that.
         (r#"inputs = { n = try(values.n, "jobs") }"#.to_owned(), true),
         (
             r#"inputs = { n = can(values.n) ? values.n : "jobs" }"#.to_owned(),
             true,
         ),
     ];
-    let [real, checked] = [Example::empty(), Example::empty()];
+
+    // Let the real Terragrunt apply one unit per entry. Those that it applies leave a state file.
+    let real = Example::empty();
     for (number, (unit, _)) in units.iter().enumerate() {
-        let variable = "variable \"n\" { default = \"jobs\" }\n";
-        let backend = format!(
-            r#"backend "local" {{ path = {:?} }}"#,
-            real.path(&format!("{number}.tfstate"))
-        );
+        let state = real.path(&format!("{number}.tfstate"));
         real.write(&format!("u{number}/terragrunt.hcl"), unit);
         real.write(
             &format!("u{number}/main.tf"),
             formatdoc! {r#"
-                {variable}terraform {{
-                {backend}
+                variable "n" {{ default = "jobs" }}
+                terraform {{
+                  backend "local" {{ path = {state:?} }}
                 }}
                 output "n" {{ value = var.n }}
             "#},
         );
     }
-    let output = terragrunt(&real, "", "run --all apply", "");
+    let (directory, value_of_e) = ("", "");
+    let output = terragrunt(&real, directory, "run --all apply", value_of_e);
     assert!(output.status.success(), "{output:?}");
-    let bucket = |name: &str, value: &str| {
+
+    // Then try each entry as the `terragrunt.hcl` of `new`, whose bucket `jobs` is also in `old`.
+    let checked = Example::empty();
+    let stack_with_bucket = |state_key: &str, bucket: &str| {
         formatdoc! {r#"
             terraform {{
-            backend "s3" {{
-            bucket = "states"
-            key = "{name}"
-            }}
+              backend "s3" {{
+                bucket = "states"
+                key    = "{state_key}"
+              }}
             }}
             variable "n" {{ default = "jobs" }}
-            resource "aws_s3_bucket" "b" {{ bucket = {value} }}
+            resource "aws_s3_bucket" "b" {{ bucket = {bucket} }}
         "#}
     };
-    checked.write("old/main.tf", bucket("old", "\"jobs\""));
-    checked.write("new/main.tf", bucket("new", "var.n"));
+    checked.write("old/main.tf", stack_with_bucket("old", "\"jobs\""));
+    checked.write("new/main.tf", stack_with_bucket("new", "var.n"));
     for (number, (unit, is_applied)) in units.iter().enumerate() {
         let state = real.path(&format!("{number}.tfstate"));
         assert_eq!(state.exists(), *is_applied, "{unit}");

@@ -1,5 +1,8 @@
 //! Compares the predicted action for a resource in a Terragrunt unit with the real Terragrunt's
 //! plan.
+//!
+//! The unit's only resource exists while `var.on` is true. The tests set that input to false, and
+//! check that we only predict a destroy if the real plan has one.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -27,16 +30,25 @@ const LOCAL_SOURCE: &str = r#"source = "../module""#;
 
 /// A workspace with a unit `a` that was applied with `on = true`, so its state contains the
 /// resource. Terragrunt's `download_dir` is inside the workspace.
-struct AppliedUnit(Example);
+struct AppliedUnit {
+    workspace: Example,
+}
 
 impl AppliedUnit {
     fn create() -> Self {
         programs::require(&["terragrunt", "opentofu"]);
-        let unit = Self(Example::empty());
-        unit.0.write("module/main.tf", MODULE);
-        unit.0
+        let unit = Self {
+            workspace: Example::empty(),
+        };
+        unit.workspace.write("module/main.tf", MODULE);
+        // A fake `aws` for hooks to call, which "downloads" a variable file that sets `on = true`.
+        unit.workspace
             .write("bin/aws", "#!/bin/sh\necho 'on = true' > a.auto.tfvars\n");
-        fs::set_permissions(unit.0.path("bin/aws"), fs::Permissions::from_mode(0o755)).unwrap();
+        fs::set_permissions(
+            unit.workspace.path("bin/aws"),
+            fs::Permissions::from_mode(0o755),
+        )
+        .unwrap();
         unit.write(LOCAL_SOURCE, "inputs = { on = true }\n");
         tools::run(
             unit.command("terragrunt", "a")
@@ -49,26 +61,28 @@ impl AppliedUnit {
     fn write(&self, settings: &str, rest: &str) {
         let text = formatdoc! {r#"
             terraform {{
-            {settings}
+              {settings}
             }}
             download_dir = "${{get_terragrunt_dir()}}/../downloads"
             remote_state {{
-            backend = "local"
-            config = {{ path = "${{get_terragrunt_dir()}}/a.tfstate" }}
+              backend = "local"
+              config = {{ path = "${{get_terragrunt_dir()}}/a.tfstate" }}
             }}
             {rest}"#};
-        self.0.write("a/terragrunt.hcl", text);
+        self.workspace.write("a/terragrunt.hcl", text);
     }
 
+    /// Returns a command that runs in `directory` with a clean environment, and the fake `aws` on
+    /// its `PATH`.
     fn command(&self, program: &str, directory: &str) -> Command {
-        let mut path = self.0.path("bin").into_os_string();
+        let mut path = self.workspace.path("bin").into_os_string();
         path.extend([":".into(), search_path()]);
         let mut command = Command::new(program);
         command
-            .current_dir(self.0.path(directory))
+            .current_dir(self.workspace.path(directory))
             .env_clear()
             .env("PATH", path)
-            .env("HOME", self.0.path(".git/home"))
+            .env("HOME", self.workspace.path(".git/home"))
             .env("CHECKPOINT_DISABLE", "1")
             .env("TG_NON_INTERACTIVE", "true")
             // In Terragrunt 1.0, merging `terragrunt.autoinclude.hcl` is an experimental feature.
@@ -91,7 +105,7 @@ impl AppliedUnit {
     /// Returns the action that we predict for the resource, and asserts that the copies in
     /// Terragrunt's download directory aren't mistaken for stacks.
     fn predicted_action(&self) -> Action {
-        let snapshot = analyze(self.0.root(), "module");
+        let snapshot = analyze(self.workspace.root(), "module");
         let stacks = Vec::from_iter(snapshot.stacks.plan_all());
         assert_eq!(Vec::from_iter(stacks.iter().map(|it| &*it.name)), ["a"]);
         stacks[0]
@@ -107,8 +121,9 @@ impl AppliedUnit {
 
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn destroy_is_not_predicted_if_the_environment_an_include_or_a_hook_prevents_it() {
+fn destroy_is_not_predicted_when_terragrunt_settings_prevent_it() {
     let unit = AppliedUnit::create();
+    // If nothing overrides the input, the resource is destroyed.
     unit.write(LOCAL_SOURCE, OFF);
     assert!(unit.plans_a_destruction(&[]));
     assert_eq!(unit.predicted_action(), Action::Destroy);
@@ -118,13 +133,17 @@ fn destroy_is_not_predicted_if_the_environment_an_include_or_a_hook_prevents_it(
         inputs = { on = feature.q.value }
     "#};
     // Each case is the unit's inputs, an environment variable's name and value, and the prediction.
-    for (rest, name, value, expected) in [
+    // The real plan gets the variable itself, while we learn about it from `gantrycd.hcl`.
+    for (inputs, name, value, expected) in [
+        // `TF_VAR_on` takes precedence over the unit's inputs.
         (OFF, "TF_VAR_on", "true", Action::Keep),
+        // Extra command-line arguments can override the input too.
         (OFF, "TF_CLI_ARGS_plan", "-var on=true", Action::Unknown),
+        // `TG_FEATURE` overrides the flag's default.
         (feature, "TG_FEATURE", "q=true", Action::Keep),
     ] {
-        unit.write(LOCAL_SOURCE, rest);
-        unit.0.write(
+        unit.write(LOCAL_SOURCE, inputs);
+        unit.workspace.write(
             "gantrycd.hcl",
             format!("environment = {{ {name} = \"{value}\" }}\n"),
         );
@@ -132,39 +151,41 @@ fn destroy_is_not_predicted_if_the_environment_an_include_or_a_hook_prevents_it(
         assert_eq!(unit.predicted_action(), expected, "{name}");
     }
     // Without a declared environment, the feature flag could have any value.
-    unit.0.write("gantrycd.hcl", "");
+    unit.workspace.write("gantrycd.hcl", "");
     assert_eq!(unit.predicted_action(), Action::Unknown);
 
+    // Terragrunt merges `terragrunt.autoinclude.hcl` over the unit's own inputs.
     unit.write(LOCAL_SOURCE, OFF);
-    unit.0
+    unit.workspace
         .write("a/terragrunt.autoinclude.hcl", "inputs = { on = true }\n");
     assert!(!unit.plans_a_destruction(&[]));
     assert_eq!(unit.predicted_action(), Action::Keep);
-    fs::remove_file(unit.0.path("a/terragrunt.autoinclude.hcl")).unwrap();
+    fs::remove_file(unit.workspace.path("a/terragrunt.autoinclude.hcl")).unwrap();
 
-    // A hook can change the variables or the state before the plan. The fake `aws` writes a
-    // variable file that sets `on = true`.
+    // A hook can change the variables or the state before the plan, so the action is unknown.
     for command in [
         r#"["aws", "s3", "cp", "s3://c/a.auto.tfvars", "."]"#,
         r#"["tofu", "state", "rm", "terraform_data.q"]"#,
     ] {
         let hook = formatdoc! {r#"
             before_hook "h" {{
-            commands = ["plan"]
-            execute = {command}
+              commands = ["plan"]
+              execute = {command}
             }}"#};
         unit.write(&format!("{LOCAL_SOURCE}\n{hook}"), OFF);
         assert_eq!(unit.predicted_action(), Action::Unknown, "{command}");
         assert!(!unit.plans_a_destruction(&[]), "{command}");
-        fs::remove_dir_all(unit.0.path("downloads")).unwrap();
+        // Discard any file that the hook left in Terragrunt's working copy.
+        fs::remove_dir_all(unit.workspace.path("downloads")).unwrap();
     }
 }
 
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn a_remote_module_is_read_from_the_download_directory() {
+fn remote_module_is_read_from_the_terragrunt_download_directory() {
     let unit = AppliedUnit::create();
-    fs::remove_dir_all(unit.0.path("downloads")).unwrap();
+    fs::remove_dir_all(unit.workspace.path("downloads")).unwrap();
+    // Turn the module into a Git repository, to use it as a remote source.
     for arguments in [
         "init -q -b main",
         "add main.tf",
@@ -172,12 +193,14 @@ fn a_remote_module_is_read_from_the_download_directory() {
     ] {
         tools::run(unit.command("git", "module").args(arguments.split(' ')));
     }
-    let module = unit.0.path("module");
+    let module = unit.workspace.path("module");
     unit.write(
         &format!(r#"source = "git::file://{}?ref=main""#, module.display()),
         OFF,
     );
-    unit.0.write("gantrycd.hcl", "exclude = [\"module\"]\n");
+    // Hide the repository from the analysis, as if it were on another machine.
+    unit.workspace
+        .write("gantrycd.hcl", "exclude = [\"module\"]\n");
     // The module's code is unknown until the real plan downloads it.
     assert_eq!(unit.predicted_action(), Action::Unknown);
     assert!(unit.plans_a_destruction(&[]));

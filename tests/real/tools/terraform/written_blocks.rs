@@ -1,5 +1,9 @@
-//! Tests that Terraform and OpenTofu accept the code written by fixes and `init`, and that the
-//! advice given when a move is refused works.
+//! Tests that the real tools accept the code that `gantrycd-ls finish-move`, `check --fix` and
+//! `init` write, and that the advice given when a move is refused works.
+//!
+//! After a resource's block has been moved to another stack, `finish-move` writes the blocks that
+//! make the old stack forget the object instead of destroying it. In the configurations, each `#-
+//! path` line starts a file.
 
 use std::process::Command;
 
@@ -35,7 +39,7 @@ impl Stacks {
     }
 
     fn finish_move(&self) -> Outcome {
-        run(&self.workspace, &["finish-move", "--write"])
+        run_gantrycd(&self.workspace, &["finish-move", "--write"])
     }
 
     /// Runs `finish-move --write`. The files must stay formatted, and the plans must forget `count`
@@ -69,7 +73,7 @@ impl Stacks {
     }
 }
 
-fn run(workspace: &Example, arguments: &[&str]) -> Outcome {
+fn run_gantrycd(workspace: &Example, arguments: &[&str]) -> Outcome {
     Outcome::new(
         test_editor::server()
             .current_dir(workspace.root())
@@ -88,18 +92,20 @@ fn for_keys(keys: &[&str]) -> String {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn finish_move_generates_unique_names_for_keys_that_sanitize_alike() {
+fn finish_move_generates_distinct_resource_names_for_similar_instance_keys() {
     with_each_tool(|tool| {
-        // The first four keys move to `b` and `c`. Turned into resource names, they would collide
-        // with each other and with the existing `moved_all_a_b`.
+        // The first four keys move to `b` and `c`. A `removed` block can't name a single instance,
+        // so `finish-move` first moves each to a resource named after its key. Those names would
+        // collide with each other and with the existing `moved_all_a_b`.
         let keys = ["a.b", "日本", "a-b", "東京", "stays"];
         let other = "resource \"terraform_data\" \"moved_all_a_b\" {}\n";
+        let all = for_keys(&keys);
         let files = formatdoc! {"
             #- a/main.tf
-            {}#- a/other.tf
-            {other}", for_keys(&keys)};
+            {all}#- a/other.tf
+            {other}"};
         let stacks = Stacks::apply(tool, &files);
-        for (stack, keys) in ["b", "c", "a"].into_iter().zip(keys.chunks(2)) {
+        for (stack, keys) in [("b", &keys[..2]), ("c", &keys[2..4]), ("a", &keys[4..])] {
             stacks
                 .workspace
                 .write(&format!("{stack}/main.tf"), for_keys(keys));
@@ -114,7 +120,8 @@ fn finish_move_adds_destroy_false_to_an_existing_removed_block() {
     let block = "resource \"terraform_data\" \"x\" {}\n";
     with_each_tool(|tool| {
         let stacks = Stacks::apply(tool, &format!("#- a/main.tf\n{block}"));
-        // Without `destroy`, Terraform destroys the object and OpenTofu forgets it.
+        // Without `destroy`, Terraform destroys the object and OpenTofu forgets it, so tell
+        // gantrycd-ls which tool is in use with a file such as `.terraform-version`.
         let (file, version) = tool.version_file();
         stacks.workspace.write(&file, version);
         for removed in [
@@ -135,26 +142,22 @@ fn finish_move_adds_destroy_false_to_an_existing_removed_block() {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn finish_move_refuses_until_the_old_stack_keeps_its_aliased_provider() {
+fn finish_move_requires_the_old_stack_to_keep_its_aliased_provider_block() {
     let provider = indoc! {r#"
         provider "terraform" {
           alias = "us"
         }
     "#};
-    let both = formatdoc! {r#"
+    let provider_and_resource = formatdoc! {r#"
         {provider}resource "terraform_data" "x" {{
           provider = terraform.us
         }}
     "#};
     with_each_tool(|tool| {
-        let stacks = Stacks::apply(tool, &format!("#- a/main.tf\n{both}"));
-        write_files(
-            stacks.workspace.root(),
-            &formatdoc! {"
-                #- a/main.tf
-                #- b/main.tf
-                {both}"},
-        );
+        let stacks = Stacks::apply(tool, &format!("#- a/main.tf\n{provider_and_resource}"));
+        // Move both blocks to `b`. Now `a` can't plan, because its state still needs the provider.
+        stacks.workspace.write("a/main.tf", "");
+        stacks.workspace.write("b/main.tf", &provider_and_resource);
         let plan = Outcome::new(tool.command(&stacks.workspace.path("a")).arg("plan"));
         assert!(plan.stderr.contains("Provider configuration not present"));
         let advice = "`a` needs the `provider` block for `terraform.us`";
@@ -164,7 +167,7 @@ fn finish_move_refuses_until_the_old_stack_keeps_its_aliased_provider() {
             stacks.workspace.path("a/terraform.tfstate"),
             stacks.workspace.path("aside"),
         );
-        run(
+        run_gantrycd(
             &stacks.workspace,
             &["import-state", "a", "a/terraform.tfstate"],
         );
@@ -172,6 +175,7 @@ fn finish_move_refuses_until_the_old_stack_keeps_its_aliased_provider() {
         stacks.assert_refuses(advice);
         std::fs::rename(aside, state).unwrap();
 
+        // Follow the advice.
         stacks.workspace.write("a/main.tf", provider);
         stacks.assert_moves(1);
     });
@@ -179,7 +183,7 @@ fn finish_move_refuses_until_the_old_stack_keeps_its_aliased_provider() {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn finish_move_refuses_a_module_with_its_own_provider_but_state_rm_works() {
+fn finish_move_refuses_to_move_a_module_that_has_its_own_provider_block() {
     let call = indoc! {r#"
         module "m" {
           source = "../m"
@@ -197,14 +201,11 @@ fn finish_move_refuses_a_module_with_its_own_provider_but_state_rm_works() {
                 {call}#- m/main.tf
                 {module}"},
         );
-        write_files(
-            stacks.workspace.root(),
-            &formatdoc! {"
-                #- a/main.tf
-                #- b/main.tf
-                {call}"},
-        );
+        // Move the module call to `b`.
+        stacks.workspace.write("a/main.tf", "");
+        stacks.workspace.write("b/main.tf", call);
         stacks.assert_refuses("needs the `provider` block in `module.m`");
+        // After `state rm`, the plan for `a` must be empty, or `-detailed-exitcode` fails.
         for arguments in [
             &["state", "rm", "module.m"][..],
             &["plan", "-detailed-exitcode"],
@@ -217,6 +218,8 @@ fn finish_move_refuses_a_module_with_its_own_provider_but_state_rm_works() {
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
 fn formatted_files_stay_formatted_after_safe_fixes() {
+    // The buckets have null values and misspelled keys in their gantrycd tags. Fixing those changes
+    // the width of the lines, so the `=` signs and comments must be realigned.
     const MAIN: &str = indoc! {r#"
         resource "aws_s3_bucket" "one" {
           tags = {
@@ -245,7 +248,8 @@ fn formatted_files_stay_formatted_after_safe_fixes() {
         let workspace = Example::empty();
         workspace.write("main.tf", ["provider \"aws\" {}\n\n", MAIN].concat());
         tool.run(workspace.root(), &["fmt", "-check", "-diff"], &[]);
-        let done = run(&workspace, &["check", "--fix"]);
+        let done = run_gantrycd(&workspace, &["check", "--fix"]);
+        // Make sure that a fix was applied: `null` in bucket `one` becomes the string `"null"`.
         assert!(
             workspace.read("main.tf").contains("\"null\" //"),
             "{done:?}"
@@ -256,7 +260,7 @@ fn formatted_files_stay_formatted_after_safe_fixes() {
 
 #[test]
 #[ignore = "needs Terragrunt"]
-fn formatted_settings_stay_formatted_after_init() {
+fn gantrycd_init_keeps_the_settings_file_formatted() {
     programs::require(&["terragrunt"]);
     let workspace = Example::empty();
     write_files(
@@ -275,11 +279,13 @@ fn formatted_settings_stay_formatted_after_init() {
             key    = "dev"
         "#},
     );
-    let done = run(&workspace, &["init"]);
+    let done = run_gantrycd(&workspace, &["init"]);
+    // `init` must have added the backend file to the existing block.
     assert!(
         workspace.read("gantrycd.hcl").contains("backend_files"),
         "{done:?}"
     );
+    // Use Terragrunt's formatter, because `terraform fmt` doesn't accept `gantrycd.hcl`.
     let mut format = Command::new(programs::directory("terragrunt").join("bin/terragrunt"));
     format.current_dir(workspace.root()).env_clear();
     tools::run(format.args(["hcl", "fmt", "--check", "--diff"]));

@@ -1,8 +1,9 @@
 //! Tests that each kind of overlap (different resources that conflict through a shared setting,
 //! list or parent) is found through modules, `for_each` and data sources, with and without a plan.
 //!
-//! Each file in `matrix` describes a workspace for one cloud, whose `expected.txt` lists the
-//! findings. The plan for stack `b` was recorded with Terraform and the real provider.
+//! Each file in `matrix` holds the stacks for one cloud, in which the next apply of stack `b`
+//! causes the overlaps, and an `expected.txt` that lists the findings. The states and the plan for
+//! `b` were recorded with Terraform and the real provider.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -15,8 +16,8 @@ use super::read_configuration;
 use crate::tools::provider::{check, text};
 
 const PROVIDERS: [&str; 3] = ["aws", "azurerm", "google"];
-const CHECKS: &str = "--only=same-slot,exclusive-list,destroys-parent";
-const PLAN: &str = "--plan=b=plan.json";
+const ONLY_OVERLAP_CHECKS: &str = "--only=same-slot,exclusive-list,destroys-parent";
+const WITH_PLAN_FOR_B: &str = "--plan=b=plan.json";
 
 /// The states and the plan that Terraform produced, keyed by path.
 pub type Recording = BTreeMap<String, Json>;
@@ -25,7 +26,7 @@ pub type Recording = BTreeMap<String, Json>;
 fn overlaps_are_reported_without_a_plan() {
     for provider in PROVIDERS {
         let workspace = recorded_workspace(provider);
-        assert_findings(&workspace, &[CHECKS]);
+        assert_findings(&workspace, &[ONLY_OVERLAP_CHECKS]);
     }
 }
 
@@ -34,7 +35,7 @@ fn overlaps_are_reported_from_a_real_plan_without_state() {
     for provider in PROVIDERS {
         let workspace = recorded_workspace(provider);
         workspace.remove("b/terraform.tfstate");
-        assert_findings(&workspace, &[CHECKS, PLAN]);
+        assert_findings(&workspace, &[ONLY_OVERLAP_CHECKS, WITH_PLAN_FOR_B]);
     }
 }
 
@@ -42,19 +43,22 @@ fn overlaps_are_reported_from_a_real_plan_without_state() {
 fn overlaps_are_reported_from_a_real_plan_without_installed_modules() {
     for provider in PROVIDERS {
         let workspace = recorded_workspace(provider);
+        // Point every module call in `b` at a remote source that was never downloaded, so that only
+        // the plan shows the resources in those modules.
         for file in fs::read_dir(workspace.path("b")).unwrap() {
             let path = file.unwrap().path();
-            let local = fs::read_to_string(&path).unwrap();
+            let configuration = fs::read_to_string(&path).unwrap();
             fs::write(
                 path,
-                local.replace("../modules/", "git::https://shop.example/"),
+                configuration.replace("../modules/", "git::https://shop.example/"),
             )
             .unwrap();
         }
-        assert_findings(&workspace, &[CHECKS, PLAN]);
+        assert_findings(&workspace, &[ONLY_OVERLAP_CHECKS, WITH_PLAN_FOR_B]);
     }
 }
 
+/// Writes the files in `matrix/{provider}.txt`, without any state or plan.
 pub fn write_workspace(provider: &str) -> Example {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
@@ -75,7 +79,8 @@ fn recorded_workspace(provider: &str) -> Example {
     workspace
 }
 
-/// Asserts that `check` reports exactly the `STACK ADDRESS CODE` lines in `expected.txt`.
+/// Asserts that `check` reports exactly the `STACK ADDRESS CODE` lines in `expected.txt`. A line
+/// that ends in `, only with a plan` is only expected if `options` passes the plan.
 #[track_caller]
 fn assert_findings(workspace: &Example, options: &[&str]) {
     let describe = |finding: &Json| {
@@ -93,7 +98,7 @@ fn assert_findings(workspace: &Example, options: &[&str]) {
         expected
             .lines()
             .filter_map(|line| match line.strip_suffix(", only with a plan") {
-                Some(finding) => options.contains(&PLAN).then_some(finding),
+                Some(finding) => options.contains(&WITH_PLAN_FOR_B).then_some(finding),
                 None => Some(line),
             });
     assert_eq!(found, Vec::from_iter(expected));

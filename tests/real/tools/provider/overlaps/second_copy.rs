@@ -1,5 +1,8 @@
 //! Tests that nearly all collisions are reported before the apply when a user copies a realistic
-//! stack without changing any names.
+//! stack (`shop.tf`) without changing any names.
+//!
+//! The recording says which resources collided when Terraform and OpenTofu applied the original and
+//! then the copy. The test runs `check` at the point where only the original has been applied.
 
 use std::collections::BTreeSet;
 
@@ -14,6 +17,7 @@ use crate::tools::provider::{check, text};
 
 const MIN_REPORTED_PERCENT: usize = 95;
 
+/// What happened when the copy was applied after the original.
 #[derive(PartialEq, Debug, Serialize, Deserialize)]
 pub struct Recording {
     /// The resources in the copy that either failed to apply or took over the original's object.
@@ -32,27 +36,32 @@ fn nearly_all_collisions_are_reported_before_the_apply() {
         let errors = findings
             .iter()
             .filter(|it| it["stack"] == "copy" && it["severity"] == "error");
-        // A collision is reported either by its own error, or by another resource's error that
-        // lists its type as "duplicated too".
+        // A collision is reported either by its own error, or in another resource's error.
         let is_reported = |address: &&String| {
             let (resource_type, _) = address.split_once('.').unwrap();
             errors.clone().any(|error| {
-                let settings = text(&error["message"]).split_once("duplicated too:");
-                let mut listed = settings
-                    .into_iter()
-                    .flat_map(|(_, it)| it.split([' ', ',', '.', '`']));
-                error["address"] == **address || listed.any(|name| name == resource_type)
+                error["address"] == **address || lists_as_duplicated_too(error, resource_type)
             })
         };
         let (reported, missed): (Vec<_>, Vec<_>) =
             recording.collisions.iter().partition(is_reported);
         println!(
-            "{tool:?}: {} of {}, not {missed:?}",
+            "{tool:?}: reported {} of {}, missed {missed:?}",
             reported.len(),
             recording.collisions.len()
         );
         assert!(reported.len() * 100 >= recording.collisions.len() * MIN_REPORTED_PERCENT);
     }
+}
+
+/// Whether an error's message names `resource_type` after "duplicated too:". The error for a
+/// duplicate, such as a bucket, lists the resources that configure that object there.
+fn lists_as_duplicated_too(error: &Json, resource_type: &str) -> bool {
+    let Some((_, list)) = text(&error["message"]).split_once("duplicated too:") else {
+        return false;
+    };
+    list.split([' ', ',', '.', '`'])
+        .any(|word| word == resource_type)
 }
 
 pub fn recording_name(tool: Tool) -> String {

@@ -1,4 +1,7 @@
-//! Runs `explain` to find out what gantrycd-ls predicts for each resource after each edit.
+//! Runs `gantrycd-ls explain` to find out which action it predicts for each resource after each
+//! edit of a test stack. The parent module compares these predictions with the real plans.
+//!
+//! To save runs, several edits share one workspace, each in its own numbered directory.
 
 use std::process::Command;
 
@@ -13,10 +16,10 @@ use super::stacks::{Catalog, Edit, Stack};
 use crate::tools::provider::judge::workspace::judged_binary;
 use crate::tools::provider::{items, text};
 
-/// The most resources that `explain` lists for one address, which limits how many edits can share a
-/// workspace.
-const MAX_MATCHES: usize = 10;
+/// `explain` lists at most this many resources for one address, and each edit adds one.
+const MAX_EDITS_PER_WORKSPACE: usize = 10;
 
+/// What gantrycd-ls predicts for the resource at `address` after `edit`.
 pub struct Prediction<'a> {
     pub edit: &'a Edit,
     pub address: &'a str,
@@ -25,34 +28,42 @@ pub struct Prediction<'a> {
 }
 
 /// Returns a prediction for every combination of an edit and a cloud resource in `stack`.
+/// `instances` is the stack's state before any edit.
 pub fn predict<'a>(
     catalog: &Catalog,
     stack: &'a Stack,
     instances: &Instances,
 ) -> Vec<Prediction<'a>> {
+    // Leave out helper resources such as `terraform_data`.
     let addresses = stack.cloud.keys();
     let addresses: Vec<&String> =
         (addresses.filter(|address| address.starts_with(catalog.provider))).collect();
-    let predictions = stack.edits.par_chunks(MAX_MATCHES).flat_map_iter(|edits| {
-        let workspace = write_workspace(catalog, edits, instances);
-        addresses.iter().flat_map(move |address| {
-            let report = explain(&workspace, address);
-            edits.iter().enumerate().map(move |(number, edit)| {
-                let mut resources = items(&report["resources"]).iter();
-                let resource = resources.find(|it| it["stack"] == format!("{number}/owner"));
-                Prediction {
-                    edit,
-                    address,
-                    planned: resource.unwrap()["planned"].clone(),
-                }
+    let predictions = stack
+        .edits
+        .par_chunks(MAX_EDITS_PER_WORKSPACE)
+        .flat_map_iter(|edits| {
+            let workspace = write_workspace(catalog, edits, instances);
+            addresses.iter().flat_map(move |address| {
+                let report = explain(&workspace, address);
+                edits.iter().enumerate().map(move |(number, edit)| {
+                    let mut resources = items(&report["resources"]).iter();
+                    let resource = resources.find(|it| it["stack"] == format!("{number}/owner"));
+                    Prediction {
+                        edit,
+                        address,
+                        planned: resource.unwrap()["planned"].clone(),
+                    }
+                })
             })
-        })
-    });
+        });
     predictions.collect()
 }
 
-/// Writes two stacks per edit: `N/owner` has the edited configuration, and `N/user` uses all its
-/// objects. Replacing `000000` with `N` gives each edit its own project or subscription.
+/// Writes two stacks for edit number `N`: `N/owner` has the edited configuration, and `N/user`
+/// refers to all its objects.
+///
+/// The test data contains `000000` in every project, subscription and globally unique name.
+/// Replacing it with `N` keeps the edits from affecting each other.
 fn write_workspace(catalog: &Catalog, edits: &[Edit], instances: &Instances) -> Example {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
@@ -77,7 +88,8 @@ fn write_workspace(catalog: &Catalog, edits: &[Edit], instances: &Instances) -> 
 /// Returns the configuration and state of a stack that refers to all of `instances`. gantrycd-ls
 /// only reports a possible replacement for objects that another stack needs.
 fn consumer_stack(catalog: &Catalog, instances: &Instances) -> (String, Instances) {
-    let (kind, argument) = match catalog.provider {
+    // Any resource type will do, as long as one of its arguments takes a list of arbitrary IDs.
+    let (resource_type, argument) = match catalog.provider {
         "azurerm" => ("azurerm_monitor_activity_log_alert", "scopes"),
         _ => ("google_cloud_asset_project_feed", "asset_names"),
     };
@@ -85,14 +97,15 @@ fn consumer_stack(catalog: &Catalog, instances: &Instances) -> (String, Instance
     let ids = objects.map(|object| object["self_link"].as_str().unwrap_or(text(&object["id"])));
     let ids: Json = ids.collect();
     let block = formatdoc! {r#"
-        resource "{kind}" "user" {{
+        resource "{resource_type}" "user" {{
           {argument} = {ids}
         }}
     "#};
     let instance = json!({ "attributes": { "id": "user-000000", argument: ids } });
-    (block, [(format!("{kind}.user"), instance)].into())
+    (block, [(format!("{resource_type}.user"), instance)].into())
 }
 
+/// Returns the JSON report on the resources with this address, one from each stack that has it.
 fn explain(workspace: &Example, address: &str) -> Json {
     let mut command = Command::new(judged_binary());
     command

@@ -1,5 +1,6 @@
-//! Reads the recording of the state built by the real provider, and of the resources that its plans
-//! replace.
+//! Reads what the real Azure or Google Cloud provider did with the test stacks in a `Catalog`: each
+//! stack's state before any edit, and the resources that its plan replaces after each edit. Also
+//! turns that state back into a state file.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,10 +13,11 @@ use super::stacks::{Catalog, Stack};
 /// The resource instances in a state, keyed by address.
 pub type Instances = BTreeMap<String, Json>;
 
+/// A value in the recording, which is one flat JSON object.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Entry {
-    /// A hash of the provider's file of stacks and edits, used to detect an outdated recording.
+    /// The hash of the catalog that was recorded, used to detect an outdated recording.
     Hash(String),
     /// A resource instance in the state, before any edit.
     Instance(Json),
@@ -28,6 +30,7 @@ pub enum Entry {
 pub struct Recording(BTreeMap<String, Entry>);
 
 impl Recording {
+    /// Reads the catalog's recording. Panics if the catalog has changed since it was recorded.
     pub fn read(catalog: &Catalog) -> Self {
         let entries: BTreeMap<String, Entry> = terraform::read_recorded(&file_name(catalog));
         assert!(
@@ -37,6 +40,7 @@ impl Recording {
         Self(entries)
     }
 
+    /// Returns the stack's state before any edit.
     pub fn instances(&self, stack: &Stack) -> Instances {
         let instance = |address: &String| match &self.0[&key(stack, address)] {
             Entry::Instance(instance) => (address.clone(), instance.clone()),
@@ -54,6 +58,7 @@ impl Recording {
     }
 }
 
+/// Returns the recording's name in `tests/data/recordings`, without the extension.
 pub fn file_name(catalog: &Catalog) -> String {
     format!("replacements_{}", catalog.provider)
 }
@@ -63,7 +68,7 @@ pub fn key(stack: &Stack, subject: &str) -> String {
     format!("{}: {subject}", stack.name)
 }
 
-/// Strips the instance key from an address.
+/// Strips the instance key from an address, turning `a.b[0]` into `a.b`.
 pub fn block_address(address: &str) -> &str {
     address.split('[').next().unwrap()
 }
@@ -75,13 +80,13 @@ pub fn group_instances(catalog: &Catalog, instances: &Instances) -> Vec<Json> {
         (blocks.entry(block_address(address)).or_default()).push(instance);
     }
     let resources = blocks.into_iter().map(|(block, instances)| {
-        let (kind, name) = block.split_once('.').unwrap();
-        let source = match kind {
+        let (resource_type, name) = block.split_once('.').unwrap();
+        let source = match resource_type {
             "terraform_data" => "terraform.io/builtin/terraform".to_owned(),
             _ => format!("registry.terraform.io/hashicorp/{}", catalog.provider),
         };
         json!({
-            "mode": "managed", "type": kind, "name": name, "instances": instances,
+            "mode": "managed", "type": resource_type, "name": name, "instances": instances,
             "provider": format!(r#"provider["{source}"]"#),
         })
     });

@@ -1,4 +1,20 @@
-//! Parses the test stacks and edits for a provider. `README.md` describes the format.
+//! Parses `azurerm.txt` and `google.txt`, which list small stacks and the edits to try on them.
+//!
+//! A file starts with `SHORT = LONG` abbreviations, a blank line and the provider block. Each stack
+//! then has this form, which `README.md` describes in full:
+//!
+//! ```text
+//! ## NAME
+//! …the configuration…
+//! #= cloud
+//! …a JSON object with the attributes that the cloud would add to each resource…
+//! #= edits
+//! - old text
+//! + its replacement
+//!
+//! @ text on an existing line
+//! + a line to insert below it
+//! ```
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -28,7 +44,7 @@ pub struct Stack {
 }
 
 pub struct Edit {
-    /// The edit's lines, joined into one.
+    /// The edit's lines joined into one, which identifies it in the recording.
     pub title: String,
     /// The stack's configuration after the edit.
     pub configuration: String,
@@ -81,7 +97,10 @@ impl Edit {
         while let Some(line) = lines.next() {
             let (sign, old) = line.split_once(' ').unwrap();
             let added = std::iter::from_fn(|| lines.next_if(|line| line.starts_with("+ ")));
-            let new = added.map(|line| &line[2..]).collect::<Vec<_>>().join("\n");
+            let new = added
+                .map(|line| &line["+ ".len()..])
+                .collect::<Vec<_>>()
+                .join("\n");
             let count = configuration.matches(old).count();
             assert_eq!(count, 1, "the old text must occur once: {title}");
             let start = configuration.find(old).unwrap();

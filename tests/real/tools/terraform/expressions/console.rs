@@ -1,4 +1,5 @@
-//! Evaluates expressions with `terraform console`.
+//! Evaluates expressions with `terraform console` or `tofu console`, to get the results that our
+//! own evaluator is compared with.
 
 use std::io::Write;
 use std::process::Stdio;
@@ -6,6 +7,12 @@ use std::process::Stdio;
 use base64::Engine;
 use gantrycd_support::programs::Tool;
 use serde::{Deserialize, Serialize};
+
+/// The most bytes to send in one line, safely below the console's limit of 64 KiB.
+const MAX_LINE_LENGTH: usize = 50_000;
+
+/// An upper bound on the bytes that [`wrap`] adds around the two copies of an expression.
+const WRAPPER_LENGTH: usize = 120;
 
 /// The result of evaluating an expression.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -53,26 +60,37 @@ pub fn evaluate(main: &str, expressions: &[String]) -> Vec<Answer> {
     evaluate_with(Tool::Terraform, main, expressions)
 }
 
+/// Like [`evaluate`], but with either Terraform or OpenTofu.
 pub fn evaluate_with(tool: Tool, main: &str, expressions: &[String]) -> Vec<Answer> {
     let directory = tempfile::tempdir().unwrap();
     std::fs::write(directory.path().join("main.tf"), main).unwrap();
+    // Some expressions pass this file to `templatefile`.
     let template = include_str!("greeting.tftpl");
     std::fs::write(directory.path().join("greeting.tftpl"), template).unwrap();
     let mut answers = Vec::new();
-    // The console only prints the result of the last line, and limits lines to 64 KiB, so send the
-    // expressions in chunks. Each one appears twice in its query, along with a fixed wrapper.
+    // The console only prints the result of the last line, so each run evaluates as many
+    // expressions as fit into a list on one line.
     let mut rest = expressions;
     while !rest.is_empty() {
         let mut length = 0;
         let fits = rest.iter().take_while(|it| {
-            length += 2 * it.len() + 120;
-            length < 50_000
+            length += 2 * it.len() + WRAPPER_LENGTH;
+            length < MAX_LINE_LENGTH
         });
         let (chunk, after) = rest.split_at(fits.count());
         evaluate_chunk(tool, directory.path(), chunk, &mut answers);
         rest = after;
     }
     answers
+}
+
+/// Wraps an expression so that the console prints its result on one line: `"BASE64 IS_SENSITIVE"`,
+/// where `BASE64` encodes the value as JSON, or `"!"` for an error.
+fn wrap(expression: &str) -> String {
+    format!(
+        "try(join(\" \", [base64encode(nonsensitive(jsonencode({expression}))), \
+         issensitive({expression})]), \"!\")"
+    )
 }
 
 /// Evaluates `chunk` as a single list in one console run, and appends the results to `answers`.
@@ -82,15 +100,7 @@ fn evaluate_chunk(
     chunk: &[String],
     answers: &mut Vec<Answer>,
 ) {
-    let questions: Vec<String> = chunk
-        .iter()
-        .map(|it| {
-            format!(
-                "try(join(\" \", [base64encode(nonsensitive(jsonencode({it}))), \
-                 issensitive({it})]), \"!\")"
-            )
-        })
-        .collect();
+    let wrapped: Vec<String> = chunk.iter().map(|it| wrap(it)).collect();
     let mut console = tool
         .command(directory)
         .args(["console", "-no-color"])
@@ -100,7 +110,7 @@ fn evaluate_chunk(
         .spawn()
         .unwrap();
     let mut input = console.stdin.take().unwrap();
-    writeln!(input, "[{}]", questions.join(", ")).unwrap();
+    writeln!(input, "[{}]", wrapped.join(", ")).unwrap();
     drop(input);
     let output = console.wait_with_output().unwrap();
     if !output.status.success() {
@@ -117,6 +127,7 @@ fn evaluate_chunk(
     }
     let text = String::from_utf8(output.stdout).unwrap();
     let before = answers.len();
+    // The console prints the list with one element per line.
     for line in text.lines().map(|it| it.trim().trim_end_matches(',')) {
         answers.push(match line {
             "[" | "]" => continue,

@@ -3,6 +3,9 @@
 
 use gantrycd_support::random::Random;
 
+/// How deeply operations are nested.
+const MAX_DEPTH: usize = 3;
+
 /// The type that an expression is meant to have. Some deliberately get a different one, to exercise
 /// conversions and errors.
 #[derive(Clone, Copy)]
@@ -22,15 +25,15 @@ struct Grammar {
 
 /// Generates `count` distinct expressions.
 pub fn expressions(seed: u64, count: usize) -> Vec<String> {
-    make(seed, count, None)
+    generate_distinct(seed, count, None)
 }
 
 /// Generates `count` distinct expressions that all refer to the unknown variable `var.unset`.
 pub fn with_unknown(seed: u64, count: usize) -> Vec<String> {
-    make(seed, count, Some("var.unset"))
+    generate_distinct(seed, count, Some("var.unset"))
 }
 
-fn make(seed: u64, count: usize, unknown: Option<&'static str>) -> Vec<String> {
+fn generate_distinct(seed: u64, count: usize, unknown: Option<&'static str>) -> Vec<String> {
     let mut grammar = Grammar {
         random: Random(seed),
         unknown,
@@ -38,9 +41,11 @@ fn make(seed: u64, count: usize, unknown: Option<&'static str>) -> Vec<String> {
     let mut all = Vec::new();
     while all.len() < count {
         let kind = grammar.kind();
-        let expression = grammar.generate(kind, 3);
-        let wanted = unknown.is_none_or(|it| expression.contains(it));
-        if wanted && expression.len() > 8 && expression.len() < 400 && !all.contains(&expression) {
+        let expression = grammar.generate(kind, MAX_DEPTH);
+        let has_required_reference = unknown.is_none_or(|it| expression.contains(it));
+        // Skip trivial expressions, and those too long to read in a failure.
+        let has_useful_length = (9..400).contains(&expression.len());
+        if has_required_reference && has_useful_length && !all.contains(&expression) {
             all.push(expression);
         }
     }
@@ -48,12 +53,14 @@ fn make(seed: u64, count: usize, unknown: Option<&'static str>) -> Vec<String> {
 }
 
 impl Grammar {
+    /// Picks a random type.
     fn kind(&mut self) -> Kind {
         [Kind::Text, Kind::Number, Kind::Bool, Kind::List, Kind::Map][self.random.below(5)]
     }
 
     /// Generates an expression that is nested at most `depth` levels deep.
     fn generate(&mut self, kind: Kind, depth: usize) -> String {
+        // One time in eight, use the unknown reference if there is one.
         if let Some(unknown) = self.unknown
             && self.random.below(8) == 0
         {
@@ -77,6 +84,8 @@ impl Grammar {
         }
     }
 
+    /// Picks a literal or a reference. A few are of another type on purpose, such as `"4"` for a
+    /// number, which Terraform converts.
     fn leaf(&mut self, kind: Kind) -> String {
         let leaf = match kind {
             Kind::Text => self.random.pick(&[
@@ -133,50 +142,53 @@ impl Grammar {
         leaf.into()
     }
 
+    /// Generates an expression of a random type.
     fn any(&mut self, depth: usize) -> String {
         let kind = self.kind();
         self.generate(kind, depth)
     }
 
+    /// Generates a random operation that yields a string, with operands nested at most `depth`
+    /// levels deep. The methods below do the same for the other types.
     fn text(&mut self, depth: usize) -> String {
-        let t = |it: &mut Self| it.generate(Kind::Text, depth);
+        let text = |it: &mut Self| it.generate(Kind::Text, depth);
         match self.random.below(20) {
-            0 => format!("upper({})", t(self)),
-            1 => format!("\"${{{}}}-${{{}}}\"", t(self), t(self)),
+            0 => format!("upper({})", text(self)),
+            1 => format!("\"${{{}}}-${{{}}}\"", text(self), text(self)),
             2 => format!(
                 "\"%{{if {}}}${{{}}}%{{else}}no%{{endif}}\"",
                 self.generate(Kind::Bool, depth),
-                t(self)
+                text(self)
             ),
             3 => format!(r#"join(",", {})"#, self.generate(Kind::List, depth)),
             4 => format!(
                 "({} ? {} : {})",
                 self.generate(Kind::Bool, depth),
-                t(self),
+                text(self),
                 self.any(depth)
             ),
-            5 => format!("coalesce({}, {})", t(self), t(self)),
+            5 => format!("coalesce({}, {})", text(self), text(self)),
             6 => format!(
                 "lookup({}, {}, {})",
                 self.generate(Kind::Map, depth),
-                t(self),
-                t(self)
+                text(self),
+                text(self)
             ),
-            7 => format!("try({}, {})", self.any(depth), t(self)),
-            8 => format!(r#"format("%s/%v", {}, {})"#, t(self), self.any(depth)),
-            9 => format!(r#"replace({}, "a", {})"#, t(self), t(self)),
+            7 => format!("try({}, {})", self.any(depth), text(self)),
+            8 => format!(r#"format("%s/%v", {}, {})"#, text(self), self.any(depth)),
+            9 => format!(r#"replace({}, "a", {})"#, text(self), text(self)),
             10 => format!(
                 "element({}, {})",
                 self.generate(Kind::List, depth),
                 self.generate(Kind::Number, depth)
             ),
-            11 => format!("{}[{}]", self.generate(Kind::Map, depth), t(self)),
+            11 => format!("{}[{}]", self.generate(Kind::Map, depth), text(self)),
             12 => format!("({}).a", self.generate(Kind::Map, depth)),
             13 => format!("tostring({})", self.any(depth)),
-            14 => format!("trimprefix({}, {})", t(self), t(self)),
+            14 => format!("trimprefix({}, {})", text(self), text(self)),
             15 => format!(
                 "substr({}, 0, {})",
-                t(self),
+                text(self),
                 self.generate(Kind::Number, depth)
             ),
             16 => format!("jsonencode({})", self.any(depth)),
@@ -184,7 +196,7 @@ impl Grammar {
                 "\"%{{for x in {}}}<${{x}}>%{{endfor}}\"",
                 self.generate(Kind::List, depth)
             ),
-            18 => format!("title(lower({}))", t(self)),
+            18 => format!("title(lower({}))", text(self)),
             _ => format!(
                 "{}[{}]",
                 self.generate(Kind::List, depth),
@@ -194,29 +206,29 @@ impl Grammar {
     }
 
     fn number(&mut self, depth: usize) -> String {
-        let n = |it: &mut Self| it.generate(Kind::Number, depth);
+        let number = |it: &mut Self| it.generate(Kind::Number, depth);
         match self.random.below(9) {
             0 | 1 => {
                 let operator = self.random.pick(&["+", "-", "*", "/", "%"]);
-                format!("({} {operator} {})", n(self), n(self))
+                format!("({} {operator} {})", number(self), number(self))
             }
             2 => format!("length({})", self.any(depth)),
-            3 => format!("max({}, {})", n(self), n(self)),
-            4 => format!("-{}", n(self)),
+            3 => format!("max({}, {})", number(self), number(self)),
+            4 => format!("-{}", number(self)),
             5 => format!(
                 "({} ? {} : {})",
                 self.generate(Kind::Bool, depth),
-                n(self),
+                number(self),
                 self.any(depth)
             ),
             6 => format!("sum({})", self.generate(Kind::List, depth)),
-            7 => format!("floor({})", n(self)),
+            7 => format!("floor({})", number(self)),
             _ => format!("tonumber({})", self.generate(Kind::Text, depth)),
         }
     }
 
     fn bool(&mut self, depth: usize) -> String {
-        let b = |it: &mut Self| it.generate(Kind::Bool, depth);
+        let boolean = |it: &mut Self| it.generate(Kind::Bool, depth);
         match self.random.below(10) {
             0 => format!("({} == {})", self.any(depth), self.any(depth)),
             1 => {
@@ -235,9 +247,9 @@ impl Grammar {
                     self.generate(Kind::Number, depth)
                 )
             }
-            3 => format!("({} && {})", b(self), b(self)),
-            4 => format!("({} || {})", b(self), b(self)),
-            5 => format!("!{}", b(self)),
+            3 => format!("({} && {})", boolean(self), boolean(self)),
+            4 => format!("({} || {})", boolean(self), boolean(self)),
+            5 => format!("!{}", boolean(self)),
             6 => format!("can({})", self.any(depth)),
             7 => format!(
                 "contains({}, {})",
@@ -249,23 +261,23 @@ impl Grammar {
                 self.generate(Kind::Text, depth),
                 self.generate(Kind::Text, depth)
             ),
-            _ => format!("alltrue([{}, {}])", b(self), b(self)),
+            _ => format!("alltrue([{}, {}])", boolean(self), boolean(self)),
         }
     }
 
     fn list(&mut self, depth: usize) -> String {
-        let l = |it: &mut Self| it.generate(Kind::List, depth);
+        let list = |it: &mut Self| it.generate(Kind::List, depth);
         match self.random.below(22) {
             0 | 1 => format!("[{}, {}]", self.any(depth), self.any(depth)),
             2 => format!(
                 "[for x in {} : {}]",
-                l(self),
+                list(self),
                 self.random
                     .pick(&["x", "\"${x}!\"", "[x]", "upper(x)", r#"x == "a""#])
             ),
             3 => format!(
                 "[for x in {} : x if x != {}]",
-                l(self),
+                list(self),
                 self.generate(Kind::Text, depth)
             ),
             4 => format!(
@@ -273,35 +285,35 @@ impl Grammar {
                 self.generate(Kind::Map, depth),
                 self.random.pick(&["k", "v", "{(k) = v}"])
             ),
-            5 => format!("concat({}, {})", l(self), l(self)),
-            6 => format!("flatten([{}, {}])", l(self), l(self)),
-            7 => format!("distinct({})", l(self)),
+            5 => format!("concat({}, {})", list(self), list(self)),
+            6 => format!("flatten([{}, {}])", list(self), list(self)),
+            7 => format!("distinct({})", list(self)),
             8 => format!("keys({})", self.generate(Kind::Map, depth)),
             9 => format!("values({})", self.generate(Kind::Map, depth)),
             10 => format!("{}[*]", self.any(depth)),
-            11 => format!("tolist({})", l(self)),
-            12 => format!("toset({})", l(self)),
-            13 => format!("compact({})", l(self)),
+            11 => format!("tolist({})", list(self)),
+            12 => format!("toset({})", list(self)),
+            13 => format!("compact({})", list(self)),
             14 => format!(
                 "({} ? {} : {})",
                 self.generate(Kind::Bool, depth),
-                l(self),
-                l(self)
+                list(self),
+                list(self)
             ),
-            15 => format!("sort({})", l(self)),
-            16 => format!("reverse({})", l(self)),
+            15 => format!("sort({})", list(self)),
+            16 => format!("reverse({})", list(self)),
             17 => format!(
                 "slice({}, 0, {})",
-                l(self),
+                list(self),
                 self.generate(Kind::Number, depth)
             ),
-            18 => format!("setunion({}, {})", l(self), l(self)),
+            18 => format!("setunion({}, {})", list(self), list(self)),
             19 => format!(
                 "split({}, {})",
                 self.generate(Kind::Text, depth),
                 self.generate(Kind::Text, depth)
             ),
-            20 => format!("setproduct({}, {})", l(self), l(self)),
+            20 => format!("setproduct({}, {})", list(self), list(self)),
             _ => format!(
                 "[{{a = {}}}, {{a = {}}}][*].a",
                 self.any(depth),
@@ -311,7 +323,7 @@ impl Grammar {
     }
 
     fn map(&mut self, depth: usize) -> String {
-        let m = |it: &mut Self| it.generate(Kind::Map, depth);
+        let map = |it: &mut Self| it.generate(Kind::Map, depth);
         match self.random.below(13) {
             0 | 1 => format!("{{a = {}, b = {}}}", self.any(depth), self.any(depth)),
             2 => format!(
@@ -319,7 +331,7 @@ impl Grammar {
                 self.generate(Kind::Text, depth),
                 self.any(depth)
             ),
-            3 | 4 => format!("merge({}, {})", m(self), m(self)),
+            3 | 4 => format!("merge({}, {})", map(self), map(self)),
             5 => format!(
                 "{{for x in {} : x => {}}}",
                 self.generate(Kind::List, depth),
@@ -327,14 +339,14 @@ impl Grammar {
             ),
             6 => format!(
                 "{{for k, v in {} : upper(k) => v if {}}}",
-                m(self),
+                map(self),
                 self.random.pick(&["v != null", r#"k != "a""#, "true"])
             ),
             7 => format!(
                 "{{for x in {} : length(x) => x...}}",
                 self.generate(Kind::List, depth)
             ),
-            8 => format!("tomap({})", m(self)),
+            8 => format!("tomap({})", map(self)),
             9 => format!(
                 "zipmap({}, {})",
                 self.generate(Kind::List, depth),
@@ -343,11 +355,11 @@ impl Grammar {
             10 => format!(
                 "({} ? {} : {})",
                 self.generate(Kind::Bool, depth),
-                m(self),
-                m(self)
+                map(self),
+                map(self)
             ),
-            11 => format!("jsondecode(jsonencode({}))", m(self)),
-            _ => format!("try({}, {})", self.any(depth), m(self)),
+            11 => format!("jsondecode(jsonencode({}))", map(self)),
+            _ => format!("try({}, {})", self.any(depth), map(self)),
         }
     }
 }

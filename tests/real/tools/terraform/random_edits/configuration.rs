@@ -1,6 +1,9 @@
-//! Generates a small random configuration and an edited version of it.
+//! Generates a small random AWS configuration and an edited version of it, for testing our
+//! predictions against real applies. It has the resources `a` and `b`, and a module with a resource
+//! `c`.
 //!
-//! In the HCL fragments, `'` stands for `"`, and `REALM` and `IDENTITY` for the quoted tag keys.
+//! In the HCL fragments, `'` stands for `"`. `IDENTITY` and `REALM` stand for the quoted keys of
+//! the two tags that affect a resource's identity. A list repeats an entry to make it more likely.
 
 use gantrycd_identity::{IDENTITY_TAG, REALM_TAG};
 use gantrycd_support::random::Random;
@@ -18,7 +21,10 @@ pub const TYPES: [&str; 7] = [
     "aws_region",
 ];
 
-const OWN_TAGS: &[&str] = &[
+const RESOURCE_TYPE_COUNT: usize = 5;
+
+/// Values for a resource's `tags`, including empty, invalid and computed ones.
+const RESOURCE_TAGS: &[&str] = &[
     "null",
     "{ Name = 'n' }",
     "{ REALM = 'blue' }",
@@ -34,6 +40,7 @@ const OWN_TAGS: &[&str] = &[
     "merge({ REALM = 'red' }, { IDENTITY = upper(local.realm) })",
 ];
 
+/// Values for the provider's `default_tags`.
 const DEFAULT_TAGS: &[&str] = &[
     "{}",
     "{ Team = 't' }",
@@ -78,16 +85,16 @@ const REPETITIONS: &[(&str, &str)] = &[
 struct Generator {
     random: Random,
     is_edited: bool,
-    has_destroy: bool,
+    has_destroy_false: bool,
 }
 
-/// Returns a configuration's files, each introduced by a `#- path` line. With `has_destroy`, some
-/// resources set `destroy = false`.
-pub fn generate(seed: usize, is_edited: bool, has_destroy: bool) -> String {
+/// Returns a configuration's files, each introduced by a `#- path` line. With `has_destroy_false`,
+/// some resources set `destroy = false`.
+pub fn generate(seed: usize, is_edited: bool, has_destroy_false: bool) -> String {
     let mut generator = Generator {
         random: Random(seed as u64),
         is_edited,
-        has_destroy,
+        has_destroy_false,
     };
     let text = generator.stack().replace('\'', "\"");
     text.replace("REALM", &format!("{REALM_TAG:?}"))
@@ -116,6 +123,8 @@ impl Generator {
         }
     }
 
+    /// Generates the root module and the module `m`. The edit may also delete the call to `m`, or
+    /// replace it with a `removed` block.
     fn stack(&mut self) -> String {
         let providers = self.providers();
         let alias = if providers.contains("alias") {
@@ -126,9 +135,9 @@ impl Generator {
         let (repetition, key) = self.editable(REPETITIONS);
         let call = formatdoc! {"
             module 'm' {{
-            source = './m'
-            {repetition}
-            key = '{key}'
+              source = './m'
+              {repetition}
+              key = '{key}'
             }}
         "};
         let removed = self.removed("module.m");
@@ -147,19 +156,20 @@ impl Generator {
             {module}"}
     }
 
+    /// Generates the default `provider` block, and sometimes one with the alias `other`.
     fn providers(&mut self) -> String {
         let tags = self.editable(DEFAULT_TAGS);
         let default_tags = self.fixed(&[
             indoc! {"
                 default_tags {
-                tags = TAGS
+                  tags = TAGS
                 }"},
             indoc! {"
                 dynamic 'default_tags' {
-                for_each = [1]
-                content {
-                tags = TAGS
-                }
+                  for_each = [1]
+                  content {
+                    tags = TAGS
+                  }
                 }"},
         ]);
         let default_tags = default_tags.replace("TAGS", tags);
@@ -174,36 +184,38 @@ impl Generator {
                 "key_prefixes = ['gantrycd:']",
             ],
         );
-        let other = self.fixed(&[
+        let aliased = self.fixed(&[
             "",
             "",
             indoc! {"
                 provider 'aws' {
-                alias = 'other'
-                region = 'us-east-2'
+                  alias = 'other'
+                  region = 'us-east-2'
                 }
             "},
             indoc! {"
                 provider 'aws' {
-                alias = 'other'
-                region = 'us-east-2'
-                assume_role {
-                role_arn = 'arn:aws:iam::444455556666:role/r'
-                }
+                  alias = 'other'
+                  region = 'us-east-2'
+                  assume_role {
+                    role_arn = 'arn:aws:iam::444455556666:role/r'
+                  }
                 }
             "},
         ]);
         formatdoc! {"
             provider 'aws' {{
-            region = 'eu-west-1'
-            {default_tags}
-            ignore_tags {{
-            {ignored}
+              region = 'eu-west-1'
+              {default_tags}
+              ignore_tags {{
+                {ignored}
+              }}
             }}
-            }}
-            {other}"}
+            {aliased}"}
     }
 
+    /// Generates `local.realm`, which the edit may change to another literal or to a value from a
+    /// data source.
     fn locals(&mut self) -> String {
         let (data, realm) = self.edit(
             ("", "'blue'"),
@@ -219,39 +231,44 @@ impl Generator {
         formatdoc! {"
             {data}
             locals {{
-            realm = {realm}
+              realm = {realm}
             }}
         "}
     }
 
+    /// Generates a `removed` block, with or without `destroy`.
     fn removed(&mut self, address: &str) -> String {
         let lifecycle = self.fixed(&[
             "",
             indoc! {"
                 lifecycle {
-                destroy = true
+                  destroy = true
                 }"},
             indoc! {"
                 lifecycle {
-                destroy = false
+                  destroy = false
                 }"},
         ]);
         formatdoc! {"
             removed {{
-            from = {address}
-            {lifecycle}
+              from = {address}
+              {lifecycle}
             }}
         "}
     }
 
-    /// Generates a resource block, which the edit may change, rename, move, remove or delete.
+    /// Generates a resource block, which the edit may change, rename with or without a `moved`
+    /// block, replace with a `removed` block, or delete.
+    ///
+    /// `module_key` is an interpolation that keeps names unique across module instances, and
+    /// `provider` is a whole `provider = …` line. Either may be empty.
     fn resource(&mut self, label: &str, module_key: &str, provider: &str) -> String {
-        let resource_type = self.fixed(&TYPES[..5]);
+        let resource_type = self.fixed(&TYPES[..RESOURCE_TYPE_COUNT]);
         let (repetition, key) = self.editable(REPETITIONS);
         let name = self.editable(&["jobs", "jobs", "mail", "${local.realm}"]);
         let name = format!("{name}-{label}{module_key}{key}");
         let path = self.editable(&["null", "'/'", "'/team/'"]);
-        let tags = self.editable(OWN_TAGS);
+        let tags = self.editable(RESOURCE_TAGS);
         let ignored_tags = self.editable(IGNORE_CHANGES);
         let ignored_name = self.editable(&["[]", "[]", "[name]"]);
         let (arguments, ignored) = match resource_type {
@@ -269,18 +286,23 @@ impl Generator {
             ),
             _ => (format!("name = '{name}'\ntags = {tags}"), ignored_tags),
         };
-        let is_protected = self.editable(&[true, false, false, false]) && self.has_destroy;
-        let destroy = if is_protected { "destroy = false" } else { "" };
+        let is_kept_on_destroy =
+            self.editable(&[true, false, false, false]) && self.has_destroy_false;
+        let destroy = if is_kept_on_destroy {
+            "destroy = false"
+        } else {
+            ""
+        };
         let block = |label: &str| {
             formatdoc! {"
                 resource '{resource_type}' '{label}' {{
-                {repetition}
-                {provider}
-                {arguments}
-                lifecycle {{
-                ignore_changes = {ignored}
-                {destroy}
-                }}
+                  {repetition}
+                  {provider}
+                  {arguments}
+                  lifecycle {{
+                    ignore_changes = {ignored}
+                    {destroy}
+                  }}
                 }}
             "}
         };
@@ -288,8 +310,8 @@ impl Generator {
         let (same, renamed) = (block(label), block(&format!("{label}2")));
         let moved = formatdoc! {"
             {renamed}moved {{
-            from = {address}
-            to = {address}2
+              from = {address}
+              to = {address}2
             }}
         "};
         let removed = self.removed(&address);

@@ -1,4 +1,6 @@
-//! Generates two stacks and a module in which all kinds of blocks share the same three names.
+//! Generates the workspace for the random rename test: a stack `owner` that calls the module `m`,
+//! and a stack `reader` that reads the outputs of `owner`. All kinds of blocks share the names
+//! `aa`, `bb` and `cc`, so that a rename can easily hit the wrong symbol.
 //!
 //! Every value ends up in a resource and every variable has a default, so a rename that misses an
 //! occurrence changes the plan.
@@ -10,11 +12,24 @@ use regex::{Captures, Regex};
 /// The workspace, written with these placeholders:
 ///
 /// - `<a|b>` is a random choice.
-/// - `@NAME{a|b}` is also a random choice, but all those with the same name pick the same position.
+/// - `@NAME{a|b}` is also a random choice, but all those with the same name pick the same position,
+///   which may be empty. `KEYS`, `CALLS` and `READS` decide whether the module's resource, the
+///   module call and the remote state use `count` or `for_each`.
 /// - `‹old→new›` is `old` for the first apply and `new` after the edit.
 /// - `MOVED(from, to)` is a `moved` block, in which `INNER` is the resource `cc` inside the module.
 /// - `REMOVED` is the block [`REMOVED`].
 /// - `HEREDOC` is `<<-EOT`, which would otherwise look like the start of a choice.
+///
+/// The eight positions of `@MOVE` are the possible edits:
+///
+/// 1. Nothing changes.
+/// 2. `bb` gains `count`.
+/// 3. `bb` switches from `count` to `for_each`.
+/// 4. An instance of `bb` becomes the resource `cc`.
+/// 5. `cc` moves into the module.
+/// 6. `cc` moves out of the module.
+/// 7. The module's `cc` is forgotten with a `removed` block.
+/// 8. `cc` becomes an instance of `bb`.
 const TEMPLATE: &str = indoc! {r#"
 
     #- m/main.tf
@@ -114,7 +129,7 @@ pub fn generate(random: &mut Random) -> [String; 2] {
           to   = terraform_data.$2
         }"};
     let mut text = choose(TEMPLATE, "MOVE", random).replace("REMOVED", REMOVED);
-    text = replace(&text, r"MOVED\((.*), (.*)\)", moved);
+    text = replace_regex(&text, r"MOVED\((.*), (.*)\)", moved);
     text = text.replace(
         "terraform_data.INNER",
         r#"module.aa@CALLS{|[0]|["aa"]}.terraform_data.cc"#,
@@ -122,16 +137,20 @@ pub fn generate(random: &mut Random) -> [String; 2] {
     for name in ["KEYS", "CALLS", "READS"] {
         text = choose(&text, name, random);
     }
-    text = replace(&text, "<(.*?)>", |found: &Captures| {
+    // Resolve each `<a|b>`.
+    text = replace_regex(&text, "<(.*?)>", |found: &Captures| {
         random.pick(&Vec::from_iter(found[1].split('|'))).to_owned()
     });
-    ["$1", "$2"].map(|side| replace(&text, "(?s)‹(.*?)→(.*?)›", side).replace("HEREDOC", "<<-EOT"))
+    // Keep the old side of each `‹old→new›` for the first version, and the new side for the second.
+    ["$1", "$2"]
+        .map(|side| replace_regex(&text, "(?s)‹(.*?)→(.*?)›", side).replace("HEREDOC", "<<-EOT"))
 }
 
 /// Resolves every `@NAME{…}` with the given name, using one random position for all of them.
 fn choose(text: &str, name: &str, random: &mut Random) -> String {
     let number = random.number() as usize;
-    replace(
+    // The pattern allows one level of nested braces inside the choices.
+    replace_regex(
         text,
         &format!(r"@{name}\{{((?:[^{{}}]|\{{[^{{}}]*\}})*)\}}"),
         |found: &Captures| {
@@ -141,7 +160,7 @@ fn choose(text: &str, name: &str, random: &mut Random) -> String {
     )
 }
 
-fn replace(text: &str, pattern: &str, replacer: impl regex::Replacer) -> String {
+fn replace_regex(text: &str, pattern: &str, replacer: impl regex::Replacer) -> String {
     Regex::new(pattern)
         .unwrap()
         .replace_all(text, replacer)
