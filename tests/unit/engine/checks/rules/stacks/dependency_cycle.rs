@@ -1,5 +1,8 @@
-//! Tests for `dependency-cycle`, which reports stacks that read each other's objects. In a fixture,
-//! `#- path` starts a file and `^^^` marks an expected finding.
+//! Tests for `dependency-cycle`, which reports stacks that read each other's objects.
+//!
+//! In a fixture, `#- path` starts a file, and `^^^ CODE: TEXT` expects a finding on the line above,
+//! with `TEXT` in its message. `check` fails on any other finding. A state has one line per
+//! resource: its address and ARN. For a data source, that is the ARN of the object it has read.
 
 mod unused_reads;
 
@@ -24,11 +27,11 @@ fn stack(name: &str, reads: &[&str], mark: &str) -> String {
     );
     for other in reads {
         let block = format!(r#"data "aws_sqs_queue" "{other}""#);
-        let under = "^".repeat(block.chars().count());
+        let carets = "^".repeat(block.chars().count());
         let mark = if mark.is_empty() {
             String::new()
         } else {
-            format!("{under} {mark}\n")
+            format!("{carets} {mark}\n")
         };
         configuration += &format!("{block} {{}}\n{mark}");
         state += &format!("data.aws_sqs_queue.{other} {}\n", arn(other));
@@ -102,7 +105,7 @@ fn data_source_with_several_instances_is_reported_once() {
 }
 
 #[test]
-fn silent_without_a_cycle() {
+fn stacks_without_a_cycle_are_not_reported() {
     check(
         &[
             stack("a", &["b", "c"], ""),
@@ -117,19 +120,19 @@ fn silent_without_a_cycle() {
         "# gantrycd:resource-identity: ignore=true\ndata \"",
     );
     check(&[stack("a", &["b"], ""), ignored].concat());
-    // A queue in another realm is a different object, even though it has the same ARN.
-    let apart = stack("b", &["a"], "").replace(
+    // A queue with another realm tag (in an emulator, say) is a different object despite its ARN.
+    let in_other_realm = stack("b", &["a"], "").replace(
         &format!("a {}\n", arn("a")),
         &format!("a {} realm=x\n", arn("a")),
     );
-    check(&[stack("a", &["b"], ""), apart].concat());
+    check(&[stack("a", &["b"], ""), in_other_realm].concat());
     // A stack may read its own object.
     check(&stack("a", &["a"], ""));
 }
 
 /// Returns stack `a`, which reads from `b`, and stack `b` with the extra blocks `b` in its
-/// configuration and the extra line `row` in its state.
-fn with_edited_b(b: &str, row: &str) -> String {
+/// configuration and the extra line `instance` in its state.
+fn with_edited_b(b: &str, instance: &str) -> String {
     let queue = arn("b");
     let read = formatdoc! {r#"
         #- b/main.tf
@@ -137,7 +140,7 @@ fn with_edited_b(b: &str, row: &str) -> String {
         {b}
         #- b/terraform.tfstate
         aws_sqs_queue.q {queue}
-        {row}
+        {instance}
     "#};
     [stack("a", &["b"], ""), read].concat()
 }
@@ -153,17 +156,20 @@ fn finding_lines(text: &str) -> Vec<String> {
 
 #[test]
 fn message_says_whether_the_next_apply_creates_keeps_or_resolves_the_cycle() {
-    let reads = |arn: &str| {
+    // Returns the data source `x` in stack `b`, with the given argument.
+    let data_source = |argument: &str| {
         formatdoc! {r#"
             data "aws_sqs_queue" "x" {{
-              {arn}
+              {argument}
             }}"#}
     };
-    let reads_from = |name: &str| reads(&format!(r#"arn = "{}""#, &arn(name)["arn=".len()..]));
-    let row = format!("data.aws_sqs_queue.x {}", arn("a"));
+    let data_source_for =
+        |name: &str| data_source(&format!(r#"arn = "{}""#, &arn(name)["arn=".len()..]));
+    // The state line that shows that `x` has already read the queue of `a`.
+    let instance = format!("data.aws_sqs_queue.x {}", arn("a"));
     // Returns the messages expected in `a` and in `b`. `READER` stands for the stack with the
     // finding, and `OWNER` for the other one.
-    let cycle = |title: &str, ending: &str| {
+    let expected_messages = |title: &str, ending: &str| {
         [("a", "b", "b"), ("b", "x", "a")].map(|(reader, name, owner)| {
             format!(
                 "{}: `data.aws_sqs_queue.{name}` reads an object in stack `{owner}`, \
@@ -173,46 +179,55 @@ fn message_says_whether_the_next_apply_creates_keeps_or_resolves_the_cycle() {
             )
         })
     };
-    let advice = " Note: you cannot create these stacks from scratch, because each needs another \
-                  one first. Help: update stack `READER` to stop depending on stack `OWNER`.";
-    let kept = cycle("This stack and stack `OWNER` depend on each other", advice);
-    let created = cycle(
-        "The next apply creates a dependency cycle with stack `OWNER`",
-        advice,
+    let note_and_help = " Note: you cannot create these stacks from scratch, because each needs \
+                         another one first. Help: update stack `READER` to stop depending on \
+                         stack `OWNER`.";
+    let kept = expected_messages(
+        "This stack and stack `OWNER` depend on each other",
+        note_and_help,
     );
-    let resolved = cycle(
+    let created = expected_messages(
+        "The next apply creates a dependency cycle with stack `OWNER`",
+        note_and_help,
+    );
+    let resolved = expected_messages(
         "The next apply resolves the dependency cycle with stack `OWNER`",
         "",
     );
     let warning = |message: [String; 2]| message.map(|it| format!("warning: {it}"));
+    // The data source is new, so the cycle is too.
     assert_eq!(
-        finding_lines(&with_edited_b(&reads_from("a"), "")),
+        finding_lines(&with_edited_b(&data_source_for("a"), "")),
         warning(created)
     );
+    // The data source is applied and still reads from `a`, or has no argument that says otherwise.
     assert_eq!(
-        finding_lines(&with_edited_b(&reads_from("a"), &row)),
+        finding_lines(&with_edited_b(&data_source_for("a"), &instance)),
         warning(kept.clone())
     );
     assert_eq!(
-        finding_lines(&with_edited_b(&reads(""), &row)),
+        finding_lines(&with_edited_b(&data_source(""), &instance)),
         warning(kept.clone())
     );
+    // Without the data source, there never was a cycle.
     assert_eq!(finding_lines(&with_edited_b("", "")), [""; 0]);
+    // The applied data source now reads another queue, or has been deleted.
     let information = resolved.map(|it| format!("information: {it}"));
     assert_eq!(
-        finding_lines(&with_edited_b(&reads_from("c"), &row)),
+        finding_lines(&with_edited_b(&data_source_for("c"), &instance)),
         information
     );
-    assert_eq!(finding_lines(&with_edited_b("", &row)), information);
+    assert_eq!(finding_lines(&with_edited_b("", &instance)), information);
 
     // One data source stops reading from `a`, but another still does.
     let both = format!(
         "{}\n{}",
-        reads_from("c"),
-        reads("").replace("\"x\"", "\"y\"")
+        data_source_for("c"),
+        data_source("").replace("\"x\"", "\"y\"")
     );
-    let rows = format!("{row}\n{}", row.replace(".x", ".y"));
-    let found = finding_lines(&with_edited_b(&both, &rows));
+    let state = format!("{instance}\n{}", instance.replace(".x", ".y"));
+    let found = finding_lines(&with_edited_b(&both, &state));
+    // Reduce each finding to its severity and the data source that it names.
     let severities: Vec<_> = found
         .iter()
         .map(|line| line.split_once(": ").unwrap())
@@ -241,19 +256,21 @@ fn message_says_whether_the_next_apply_creates_keeps_or_resolves_the_cycle() {
 
 #[test]
 fn reported_path_prefers_dependencies_that_are_already_applied() {
-    // The state has the path b → c → a, and a new data source adds the shortcut b → a.
-    let short = formatdoc! {r#"
+    // The state has the path b → c → a, and a new data source adds the shortcut b → a. It's
+    // inserted at the end of `b/main.tf`, just before the line that starts the state file.
+    let shortcut = formatdoc! {r#"
         data "aws_sqs_queue" "x" {{
           arn = "{}"
         }}
         #- b/terraform"#, &arn("a")["arn=".len()..]};
     let text = [
         stack("a", &["b"], ""),
-        stack("b", &["c"], "").replace("#- b/terraform", &short),
+        stack("b", &["c"], "").replace("#- b/terraform", &shortcut),
         stack("c", &["a"], ""),
     ]
     .concat();
     let found = finding_lines(&text);
+    // There is one finding per data source: in `a`, twice in `b` (old, then new), and in `c`.
     assert_eq!(found.len(), 4);
     assert!(found[0].contains("a → b → c → a. Note"), "{found:#?}");
     assert!(

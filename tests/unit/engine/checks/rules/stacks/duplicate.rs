@@ -1,7 +1,10 @@
 //! Tests what the findings for a duplicate (an object that several resources manage) say about the
 //! next apply, and which fixes they offer. Most tests edit stack `a`, which shares an object with
-//! stack `owner`. A *row* is a resource instance in the state, written as one line. In the
-//! fixtures, `'` stands for `"`.
+//! stack `owner`.
+//!
+//! In the fixtures, `'` stands for `"`, `#- path` starts a file, `$0` is the cursor, and `^^^`
+//! marks an expected finding with part of its message. A state has one line per resource: its
+//! address, then its ARN and flags such as `tainted`.
 
 mod keep_fix;
 mod read_fix;
@@ -25,8 +28,9 @@ const OWNER: &str = indoc! {"
     aws_iam_role.shop arn=arn:aws:iam::111122223333:role/shop
     aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/shop
 "};
+/// The state line that makes stack `a` manage the same bucket as `owner`.
 const BUCKET: &str = "aws_s3_bucket.b arn=arn:aws:s3:::shop";
-/// An unrelated row that reveals the stack's account.
+/// The state line of an unrelated resource, which reveals the stack's account.
 const VPC: &str = "aws_vpc.v arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v";
 const PROVIDER: &str = indoc! {"
     provider 'aws' {
@@ -38,6 +42,7 @@ const BACKEND: &str = indoc! {"
       backend 's3' {}
     }
 "};
+/// Drops the bucket from the state without destroying it.
 const REMOVED: &str = indoc! {"
     removed {
       from = aws_s3_bucket.b
@@ -50,12 +55,12 @@ const REMOVED: &str = indoc! {"
 const DESTROYS: &str = "error: The next apply destroys a bucket managed by stack `owner`";
 const RESOLVES: &str = "information: This bucket is also managed by stack `owner` until";
 
-/// Returns [`OWNER`] and stack `a`, which has the configuration `main` and `rows` in its state.
-fn workspace(main: &str, rows: &str) -> String {
+/// Returns [`OWNER`] and stack `a`, which has the configuration `main` and `state` in its state.
+fn with_owner(main: &str, state: &str) -> String {
     formatdoc! {"
         {OWNER}
         #- a/terraform.tfstate
-        {rows}
+        {state}
         #- a/main.tf
         {main}"}
     .replace('\'', "\"")
@@ -71,6 +76,7 @@ fn resource(address: &str, body: &str) -> String {
     "}
 }
 
+/// Returns the resource block for [`BUCKET`].
 fn bucket(body: &str) -> String {
     resource("aws_s3_bucket.b", body)
 }
@@ -79,16 +85,16 @@ fn findings(fixture: &Fixture) -> Vec<Finding> {
     run_without_data_loss(&fixture.snapshot(), &Default::default())
 }
 
-/// Describes the findings for [`workspace`], with one `SEVERITY: TITLE` line each.
-fn consequences(main: &str, rows: &str) -> String {
+/// Describes the findings for [`with_owner`], with one `SEVERITY: TITLE` line each.
+fn finding_titles(main: &str, state: &str) -> String {
     let describe =
         |finding: &Finding| format!("{}: {}", finding.severity.as_str(), finding.text.title);
-    let findings = findings(&Fixture::new(&workspace(main, rows)));
+    let findings = findings(&Fixture::new(&with_owner(main, state)));
     findings.iter().map(describe).collect::<Vec<_>>().join("\n")
 }
 
 #[test]
-fn a_deleted_block_is_reported_in_all_stacks() {
+fn deleting_the_block_of_a_shared_bucket_is_reported_in_both_configurations() {
     check_without_data_loss(indoc! {r#"
         #- a/main.tf
         terraform {
@@ -111,7 +117,7 @@ fn a_deleted_block_is_reported_in_all_stacks() {
 /// `in_a` and `in_b` are added to their configurations.
 fn handed_over_bucket(in_a: &str, in_b: &str) -> String {
     let block = bucket("bucket = 'logs'");
-    workspace(
+    with_owner(
         &formatdoc! {"
             {in_a}#- b/terraform.tfstate
             {VPC}
@@ -148,6 +154,7 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
         "Applying stack `a` destroys this bucket"
     );
 
+    // The fix adds a `removed` block, after which the stacks only need the right apply order.
     check_action(
         &handed_over_bucket("$0locals {}\n", import),
         "Keep the object",
@@ -191,6 +198,7 @@ fn variable_default_is_not_trusted_if_any_tfvars_file_sets_the_variable() {
     "};
     let fixture = Fixture::new(&files.replace('\'', "\""));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    // The default `shop` makes the bucket a duplicate, until a variable file may override it.
     assert_eq!(analyzer.update(&mut workspace).0.duplicate_count(), 1);
     workspace.open_document(&fixture.path("values/a.tfvars"), Source::new("name = 1\n"));
     assert_eq!(analyzer.update(&mut workspace).0.duplicate_count(), 0);
@@ -216,11 +224,13 @@ fn destruction_is_reported_even_if_no_fix_can_keep_the_object() {
           value = aws_s3_bucket.b[*].id
         }
     "};
-    for (main, row) in [
+    for (main, instance) in [
+        // A `removed` block can't name a single instance.
         (
             bucket("for_each = toset(['x'])"),
             BUCKET.replace(".b", ".b['y']"),
         ),
+        // The fix would delete a block that an output or import still refers to.
         (bucket("count = 0") + reference, BUCKET.into()),
         (
             bucket("count = 0")
@@ -231,7 +241,9 @@ fn destruction_is_reported_even_if_no_fix_can_keep_the_object() {
                 "},
             BUCKET.into(),
         ),
+        // The bucket is replaced at the same address.
         (bucket("bucket = 'other'"), BUCKET.into()),
+        // The configuration is generated by CDKTF, for a version without `removed` blocks.
         (
             indoc! {"
                 #- .terraform-version
@@ -241,19 +253,23 @@ fn destruction_is_reported_even_if_no_fix_can_keep_the_object() {
             .into(),
             BUCKET.into(),
         ),
+        // Tainted and deposed objects are destroyed whatever the configuration says.
         (bucket("bucket = 'shop'"), format!("{BUCKET} tainted")),
         (bucket(""), format!("{BUCKET} deposed=abcd1234")),
+        // These versions can't remove a resource without destroying it.
         ("#- .terraform-version\n1.6.6\n".into(), BUCKET.into()),
         ("#- .opentofu-version\n1.9.1\n".into(), BUCKET.into()),
     ] {
-        assert_eq!(consequences(&main, &row), DESTROYS, "{main}");
+        assert_eq!(finding_titles(&main, &instance), DESTROYS, "{main}");
     }
 }
 
 #[test]
 fn duplicate_that_the_next_apply_safely_resolves_is_only_a_note() {
+    // Each case is the configuration of `a`, and whose apply the title says is pending.
     for (main, pending) in [
         (REMOVED.to_owned(), "stack `a` is"),
+        // An identity tag declares that this is a different object.
         (
             bucket("tags = { 'gantrycd:resource-identity' = 'own' }"),
             "stack `a` is",
@@ -262,7 +278,7 @@ fn duplicate_that_the_next_apply_safely_resolves_is_only_a_note() {
         ("#- owner/main.tf\n".into(), "2 stacks are"),
     ] {
         let expected = format!("{RESOLVES} {pending} applied");
-        assert_eq!(consequences(&main, BUCKET), expected, "{main}");
+        assert_eq!(finding_titles(&main, BUCKET), expected, "{main}");
     }
 }
 
@@ -281,13 +297,14 @@ fn duplicate_is_not_called_resolved_if_the_removal_is_uncertain_or_blocked() {
             "error",
             "they overwrite",
         ),
+        // The plan fails before anything is destroyed.
         (
             bucket("count = 0\n  lifecycle { prevent_destroy = true }"),
             "information",
             "`prevent_destroy`",
         ),
     ] {
-        let found = &findings(&Fixture::new(&workspace(&main, BUCKET)))[0];
+        let found = &findings(&Fixture::new(&with_owner(&main, BUCKET)))[0];
         assert_eq!(found.severity.as_str(), severity);
         assert_eq!(
             found.text.title,
@@ -299,11 +316,11 @@ fn duplicate_is_not_called_resolved_if_the_removal_is_uncertain_or_blocked() {
 
 #[test]
 fn renaming_an_iam_user_that_another_stack_manages_is_an_error() {
-    let row = "aws_iam_user.u arn=arn:aws:iam::111122223333:user/ci";
-    let main =
-        resource("aws_iam_user.u", "name = 'deploy'") + &format!("#- b/terraform.tfstate\n{row}\n");
+    let instance = "aws_iam_user.u arn=arn:aws:iam::111122223333:user/ci";
+    let main = resource("aws_iam_user.u", "name = 'deploy'")
+        + &format!("#- b/terraform.tfstate\n{instance}\n");
     assert_eq!(
-        consequences(&main, row),
+        finding_titles(&main, instance),
         "error: The next apply renames a user managed by stack `b`"
     );
 }
@@ -323,16 +340,19 @@ fn uncertain_or_invalid_edit_is_not_reported_as_a_destruction() {
         }}
         #- m/main.tf
         {block}"};
-    for (main, row) in [
+    for (main, instance) in [
+        // A pipeline may override the variable's default.
         (
             bucket("bucket = 'shop${var.v}'") + default,
             BUCKET.to_owned(),
         ),
         (bucket("count = var.v") + default, BUCKET.into()),
+        // The new name is never applied.
         (
             bucket("bucket = 'other'\n  lifecycle { ignore_changes = [bucket] }"),
             BUCKET.into(),
         ),
+        // These blocks are half typed: a misspelled keyword, no name, and no `to`.
         (bucket("").replace("resource", "resourc"), BUCKET.into()),
         (bucket("").replace(" 'b'", ""), BUCKET.into()),
         (
@@ -344,10 +364,11 @@ fn uncertain_or_invalid_edit_is_not_reported_as_a_destruction() {
             .into(),
             BUCKET.into(),
         ),
+        // Adding `count` to a module call moves its resources in OpenTofu, but not in Terraform.
         (counted, format!("module.m.{BUCKET}")),
     ] {
         let expected = "error: This bucket is also managed by stack `owner`";
-        assert_eq!(consequences(&main, &row), expected, "{main}");
+        assert_eq!(finding_titles(&main, &instance), expected, "{main}");
     }
 }
 
@@ -361,8 +382,9 @@ fn fix_keeps_the_object_with_a_removed_block() {
         #- .terraform-version
         1.7.0
     "};
-    // Each case is the configuration before the fix, the row in the state, and the result.
-    for (before, row, after) in [
+    // Each case is the configuration before the fix, the bucket's state line, and the result.
+    for (before, instance, after) in [
+        // The resource block was deleted, from a file with or without other blocks.
         (String::new(), BUCKET, REMOVED.to_owned()),
         (
             "locals {}".into(),
@@ -372,11 +394,13 @@ fn fix_keeps_the_object_with_a_removed_block() {
 
                 {REMOVED}"},
         ),
+        // The module call was deleted.
         (
             String::new(),
             &in_module,
             REMOVED.replace("aws_s3_bucket.b", "module.m"),
         ),
+        // A disabled resource is replaced, and an existing `removed` block is corrected.
         (bucket("count = 0"), BUCKET, REMOVED.into()),
         (REMOVED.replace("false", "true"), BUCKET, REMOVED.into()),
         (
@@ -395,7 +419,7 @@ fn fix_keeps_the_object_with_a_removed_block() {
         };
         let after = first.replace("$0", "") + &after;
         check_action(
-            &workspace(&format!("{first}{before}"), row),
+            &with_owner(&format!("{first}{before}"), instance),
             "Keep the object",
             &after,
         );
@@ -418,7 +442,9 @@ fn new_resource_that_duplicates_an_object_is_reported_before_its_first_apply() {
           }
         }
     "};
-    for (main, rows, expected) in [
+    // Each case is the configuration and state of `a`, and the expected finding.
+    for (main, state, expected) in [
+        // A bucket's ARN only depends on its name.
         (bucket("bucket = 'shop'") + BACKEND, "", fails("bucket")),
         (
             bucket("bucket = var.v")
@@ -435,12 +461,14 @@ fn new_resource_that_duplicates_an_object_is_reported_before_its_first_apply() {
             "aws_s3_bucket.b arn=arn:aws:s3:::old",
             fails("bucket"),
         ),
+        // A role's ARN needs the account, which comes from the state or from `assume_role`.
         (named("aws_iam_role.r", ""), VPC, fails("role")),
         (
             named("aws_iam_role.r", "") + role + BACKEND,
             "",
             fails("role"),
         ),
+        // A queue's ARN also needs the region, which comes from the provider or the resource.
         (
             named("aws_sqs_queue.q", "") + PROVIDER,
             VPC,
@@ -462,17 +490,19 @@ fn new_resource_that_duplicates_an_object_is_reported_before_its_first_apply() {
             adopts("parameter"),
         ),
     ] {
-        assert_eq!(consequences(&main, rows), expected, "{main}");
+        assert_eq!(finding_titles(&main, state), expected, "{main}");
     }
 }
 
+/// The note for a role that has the same name as the owner's, but whose account is unknown.
 const UNKNOWN_SCOPE: &str = "information: This role has the same name as one in stack `owner`";
 
+/// A directory without either may be a scratch folder that is never deployed.
 #[test]
 fn a_duplicate_without_a_state_or_a_remote_backend_is_a_note() {
     for setup in [PROVIDER, &BACKEND.replace("s3", "local")] {
         assert_eq!(
-            consequences(&(bucket("bucket = 'shop'") + setup), ""),
+            finding_titles(&(bucket("bucket = 'shop'") + setup), ""),
             "information: This bucket is also declared in stack `owner`"
         );
     }
@@ -494,7 +524,7 @@ fn new_resource_with_an_uncertain_arn_is_not_reported_as_a_duplicate() {
               default = 'shop'
             }
         "};
-    let checkout = bucket("bucket = 'new'")
+    let with_backend = bucket("bucket = 'new'")
         + indoc! {"
             terraform {
               backend 's3' {
@@ -503,19 +533,26 @@ fn new_resource_with_an_uncertain_arn_is_not_reported_as_a_duplicate() {
               }
             }
         "};
-    for (main, rows) in [
+    for (main, state) in [
+        // The name is sensitive, the bucket may be disabled, or its tags may set another identity.
         (bucket("bucket = sensitive('shop')"), VPC),
         (bucket("bucket = 'shop'\n  count = var.unknown"), VPC),
         (bucket("bucket = 'shop'\n  tags = var.unknown"), VPC),
+        // The region is unknown.
         (resource("aws_sqs_queue.q", "name = 'shop'"), VPC),
+        // The account is unknown or ambiguous.
         (role("") + BACKEND, ""),
         (role(""), &two_accounts),
+        // The path is part of the ARN.
         (role("path = var.unknown"), VPC),
+        // The state only reveals the account of the default provider.
         (role("provider = aws.other") + &alias, VPC),
+        // A subscription's ARN contains its topic's account, which may not be the stack's.
         (
             role(""),
             "aws_sns_topic_subscription.s arn=arn:aws:sns:eu-west-1:111122223333:t:1",
         ),
+        // The provider may be talking to an emulator.
         (
             role("")
                 + indoc! {"
@@ -527,6 +564,7 @@ fn new_resource_with_an_uncertain_arn_is_not_reported_as_a_duplicate() {
                 "},
             VPC,
         ),
+        // Stacks with a partial backend or HCP Terraform usually override their defaults.
         (default.clone() + BACKEND, ""),
         (
             default.clone()
@@ -545,9 +583,10 @@ fn new_resource_with_an_uncertain_arn_is_not_reported_as_a_duplicate() {
             default + &resource("aws_s3_bucket.logs", "bucket = '${var.v}-logs'"),
             "aws_s3_bucket.logs arn=arn:aws:s3:::blog-logs",
         ),
-        (format!("{checkout}#- copy/main.tf\n{checkout}"), ""),
+        // Two directories with the same backend are copies of one stack.
+        (format!("{with_backend}#- copy/main.tf\n{with_backend}"), ""),
     ] {
-        let found = consequences(&main, rows);
+        let found = finding_titles(&main, state);
         assert!(found.is_empty() || found == UNKNOWN_SCOPE, "{main}{found}");
     }
 }
@@ -570,8 +609,9 @@ fn each_module_instance_uses_the_region_of_its_provider_instance() {
             }}
             #- m/main.tf
             {queue}"};
-        consequences(&main, VPC).lines().count()
+        finding_titles(&main, VPC).lines().count()
     };
+    // The owner's queue is in `eu-west-1`.
     assert_eq!(count_findings("['us-east-1', 'eu-west-1']"), 1);
     assert_eq!(count_findings("['us-east-1', 'eu-west-2']"), 0);
 }
@@ -590,7 +630,7 @@ fn inferred_account_is_dropped_when_a_module_resource_switches_provider() {
         }}
         #- m/main.tf
         {vpc}"};
-    let fixture = Fixture::new(&workspace(&main, &format!("module.m.{VPC}")));
+    let fixture = Fixture::new(&with_owner(&main, &format!("module.m.{VPC}")));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     assert_eq!(analyzer.update(&mut workspace).0.duplicate_count(), 1);
     // The VPC was the only evidence for the account of the default provider, which the role uses.
@@ -621,11 +661,8 @@ fn import_id_from_a_variable_default_is_not_trusted_in_a_named_workspace() {
             .plan_all()
             .find(|it| it.state.is_some())
             .unwrap();
-        assert_eq!(
-            stack.rows.len() - stack.records().len(),
-            expected,
-            "{directory}"
-        );
+        let instances_not_in_state = stack.rows.len() - stack.records().len();
+        assert_eq!(instances_not_in_state, expected, "{directory}");
     }
 }
 
@@ -650,6 +687,8 @@ fn only_the_arguments_that_locate_a_state_decide_whether_stacks_share_it() {
         "}
         .replace('\'', "\"")
     };
+    // Each case is the backend arguments of `b`, and the number of duplicates. With the same `key`,
+    // both directories are one stack, so its bucket isn't a duplicate.
     for (arguments, expected) in [("key = 'a'\n    encrypt = true", 0), ("key = 'b'", 1)] {
         let snapshot = Fixture::new(&(stack("a", "key = 'a'") + &stack("b", arguments))).snapshot();
         assert_eq!(snapshot.duplicate_count(), expected, "{arguments}");
@@ -661,23 +700,28 @@ fn stack_is_not_reported_as_a_duplicate_of_its_own_copies() {
     let main = bucket("bucket = 'shop'") + BACKEND;
     let empty = "{'version': 4, 'serial': 1, 'lineage': 'empty', 'resources': []}";
     for more in [
+        // A downloaded copy of its state.
         format!("#- a/downloaded.tfstate\n{BUCKET}"),
+        // A backend configuration file next to a local state.
         formatdoc! {"
             #- a/terraform.tfstate
             {BUCKET}
             #- a/prod.tfbackend
             key = 'k'"},
+        // A second Terraform workspace, while the default one is empty.
         formatdoc! {"
             #- a/terraform.tfstate
             {empty}
             #- a/terraform.tfstate.d/prod/terraform.tfstate
             {BUCKET}"},
+        // A root module that calls the stack as a module.
         formatdoc! {"
             #- caller/main.tf
             {BACKEND}
             module 'a' {{
               source = '../a'
             }}"},
+        // A Git worktree of the same repository.
         formatdoc! {"
             #- worktree/a/main.tf
             {main}
@@ -714,9 +758,10 @@ fn stacks_with_one_state_are_reported_as_shared_state_instead_of_duplicates() {
 
 #[test]
 fn deleting_a_default_vpc_block_is_not_reported_as_a_destruction() {
-    let row = VPC.replace("aws_vpc", "aws_default_vpc");
+    // We can't predict what deleting an `aws_default_vpc` does, so this stays a plain duplicate.
+    let instance = VPC.replace("aws_vpc", "aws_default_vpc");
     assert_eq!(
-        consequences(&format!("#- b/terraform.tfstate\n{row}\n"), &row),
+        finding_titles(&format!("#- b/terraform.tfstate\n{instance}\n"), &instance),
         "error: This VPC is also managed by stack `b`"
     );
 }
@@ -726,11 +771,13 @@ fn bucket_that_is_new_in_two_stacks_is_reported_in_both() {
     let stack = bucket("bucket = 'new'") + BACKEND;
     let title = |other| format!("This bucket is also declared in stack `{other}`");
     assert_eq!(
-        consequences(&format!("{stack}#- b/main.tf\n{stack}"), ""),
+        finding_titles(&format!("{stack}#- b/main.tf\n{stack}"), ""),
         format!("error: {}\nerror: {}", title("b"), title("a"))
     );
 }
 
+/// A *realm* is a tag that separates objects with the same ID. Both stacks change theirs from
+/// `blue` to `green`, so the bucket is a duplicate both before and after the apply.
 #[test]
 fn a_duplicate_that_changes_its_realm_is_reported_once() {
     let stack = |name: &str| {
@@ -754,8 +801,9 @@ fn fix_does_not_write_the_removed_block_into_a_generated_file() {
         #- a/backend.tf
         # generated, do not edit
         {BACKEND}"};
-    let fixture = Fixture::new(&workspace(&main, BUCKET));
+    let fixture = Fixture::new(&with_owner(&main, BUCKET));
     let snapshot = fixture.snapshot();
+    // Build the "Keep the object" fix for the bucket, the first resource in the first stack.
     let fix = gantrycd_checks::internals::keep_fix(
         &snapshot,
         RowRef {
@@ -778,12 +826,14 @@ fn account_is_not_inferred_from_the_state_if_another_provider_names_it() {
         "};
         let main =
             other + &resource("aws_vpc.v", "") + &resource("aws_iam_role.r", "name = 'shop'");
-        consequences(&main, VPC)
+        finding_titles(&main, VPC)
     };
-    let proven = findings("444455556666");
+    // The VPC in the state reveals the default provider's account, unless it could have been
+    // created through the alias.
+    let with_inferred_account = findings("444455556666");
     assert!(
-        proven.starts_with("error") && proven.lines().count() == 1,
-        "{proven}"
+        with_inferred_account.starts_with("error") && with_inferred_account.lines().count() == 1,
+        "{with_inferred_account}"
     );
     assert_eq!(findings("111122223333"), UNKNOWN_SCOPE);
 }
@@ -792,7 +842,7 @@ fn account_is_not_inferred_from_the_state_if_another_provider_names_it() {
 fn set_realm_fix_is_offered_only_for_emulators() {
     let is_offered = |more: &str| {
         let main = format!("$0{}{more}", bucket("bucket = 'shop'"));
-        actions(&workspace(&main, BUCKET))
+        actions(&with_owner(&main, BUCKET))
             .iter()
             .any(|it| it.starts_with("Set the realm"))
     };
@@ -818,8 +868,9 @@ fn identity_tag_is_ignored_once_a_fetched_schema_says_the_type_is_untaggable() {
           version = '1.0.0'
         }}
     "};
-    let fixture = Fixture::new(&workspace(&main, VPC));
+    let fixture = Fixture::new(&with_owner(&main, VPC));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    // Both instances have the same identity tag, so they appear to be one object.
     assert_eq!(analyzer.update(&mut workspace).0.duplicate_count(), 1);
 
     let resources = json!({ "aws_sqs_queue": { "tags": "none", "arn": true } });
@@ -833,11 +884,13 @@ fn identity_tag_is_ignored_once_a_fetched_schema_says_the_type_is_untaggable() {
 
 #[test]
 fn findings_are_updated_when_a_fileset_or_the_tool_version_file_changes() {
+    // The bucket's instance only exists while the file `buckets/y` does.
     let listed = bucket("for_each = fileset('.', 'buckets/*')") + "#- a/buckets/x\n";
+    // A version file selects Terraform, which doesn't read the `.tofu` file with the bucket.
     let only_in_tofu = format!("#- a/bucket.tofu\n{}", bucket(""));
     // The last column is the number of resources that destroy the bucket before `new_file` exists,
     // while it exists, and after it has been deleted again.
-    for (main, row, new_file, expected) in [
+    for (main, instance, new_file, expected) in [
         (
             listed,
             BUCKET.replace(".b", ".b['buckets/y']"),
@@ -846,7 +899,7 @@ fn findings_are_updated_when_a_fileset_or_the_tool_version_file_changes() {
         ),
         (only_in_tofu, BUCKET.into(), ".terraform-version", [0, 1, 0]),
     ] {
-        let fixture = Fixture::new(&workspace(&main, &row));
+        let fixture = Fixture::new(&with_owner(&main, &instance));
         let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
         let mut count_destroyers = || {
             workspace.reload();
@@ -868,7 +921,7 @@ fn findings_are_updated_when_a_fileset_or_the_tool_version_file_changes() {
 }
 
 #[test]
-fn an_import_does_not_blame_a_stack_whose_state_is_unknown() {
+fn apply_is_predicted_to_fail_only_if_its_state_is_known_to_lack_the_object() {
     let text = indoc! {r#"
         #- old/main.tf
         terraform {
@@ -887,6 +940,8 @@ fn an_import_does_not_blame_a_stack_whose_state_is_unknown() {
           id = "arn:aws:iam::111122223333:policy/uploads"
         }
     "#};
+    // Without its state, `old` may already manage the policy. With a state that lacks the policy,
+    // `old` would try to create it and fail.
     for (state, fails) in [
         ("", false),
         ("#- old/terraform.tfstate\naws_vpc.other\n", true),

@@ -1,7 +1,13 @@
 //! Tests for `duplicate-identity`, which reports an object that several stacks manage. An object's
-//! *identity* is its ARN or identity tag, plus an optional *realm* tag that separates emulators. In
-//! a fixture, `#- path` starts a file, `^^^` marks an expected finding and `$0` is the cursor. A
-//! state lists one resource per line, where `id=` and `realm=` set those tags.
+//! *identity* is its ARN or identity tag, plus an optional *realm* tag that separates emulators.
+//!
+//! In a fixture, `#- path` starts a file, `$0` is the cursor, and `^^^ CODE: TEXT` expects a
+//! finding on the line above, with the fragment `TEXT` in its message. `check` fails on any other
+//! finding. The fragment "they overwrite" identifies a duplicate that the next apply leaves as it
+//! is.
+//!
+//! A state has one line per resource: its address, then its ARN, `id=` and `realm=` for the two
+//! tags, or `all-realm=` for a realm that comes from the provider's `default_tags`.
 
 use gantrycd_support::fixture::{
     Fixture, check, check_action, check_no_action, check_with_syntax_errors,
@@ -35,6 +41,7 @@ fn finding_notes_that_a_module_is_not_installed() {
         extra_notes("acme/logs/aws", "#- .terraform-version\n1.11.4\n"),
         advice
     );
+    // Installing modules wouldn't help with a missing local directory.
     assert_eq!(extra_notes("../missing", ""), "");
 }
 
@@ -55,6 +62,8 @@ fn duplicate_bucket_is_reported_in_both_stacks() {
     "#});
 }
 
+/// The buckets are in three different realms. The load balancers have different resource types, and
+/// stack `c` only reads the first.
 #[test]
 fn same_arn_with_a_different_realm_or_type_is_not_reported() {
     check(indoc! {r#"
@@ -234,12 +243,12 @@ fn state_overrides_variable_defaults() {
     // The states show that each stack was applied with values other than the defaults.
     check(&[developer("alice"), developer("bob")].concat());
     // Unlike a default, a value in a variable file is known to be used.
-    let given = indoc! {r#"
+    let tfvars = indoc! {r#"
         #- alice/terraform.tfvars
         developer = "bob"
         create = true
     "#};
-    let text = [&*developer("alice"), &*developer("bob"), given].concat();
+    let text = [&*developer("alice"), &*developer("bob"), tfvars].concat();
     let text = text.replace(
         r#"resource "aws_sqs_queue" "q" {"#,
         indoc! {r#"
@@ -250,7 +259,8 @@ fn state_overrides_variable_defaults() {
 }
 
 #[test]
-fn new_realm_hidden_by_ignore_changes_or_ignore_tags_does_not_resolve_it() {
+fn new_realm_does_not_resolve_a_duplicate_if_terraform_ignores_the_tag() {
+    // Each case keeps the tag from being applied, with `ignore_changes` or `ignore_tags`.
     for (lifecycle, provider) in [
         ("lifecycle { ignore_changes = [tags] }", ""),
         (
@@ -440,6 +450,7 @@ fn import_with_for_each_is_reported_only_for_known_matching_ids() {
     check(&format!("{}{STACK_B}", import(r#"toset(["logs"])"#, found)));
     let without_finding = STACK_B.lines().filter(|it| !it.starts_with('^'));
     let without_finding: String = without_finding.map(|it| format!("{it}\n")).collect();
+    // The import is for another bucket, or its ID is unknown or sensitive.
     for each in [
         r#"toset(["other"])"#,
         "var.x",
@@ -457,6 +468,7 @@ fn disabling_an_applied_resource_is_reported_as_a_destruction() {
         ("false", "stack `a` destroys"),
         ("!local.on", "stack `a` destroys"),
         ("true", "no realm). Note: they overwrite"),
+        // The default is `false`, but a pipeline may override it.
         ("var.on", "no realm). Note: they overwrite"),
     ] {
         let other = formatdoc! {r#"
@@ -474,6 +486,7 @@ fn disabling_an_applied_resource_is_reported_as_a_destruction() {
               default = false
             }
         "#};
+        // Disable the resource itself.
         check_without_data_loss(&formatdoc! {r#"
             #- a/main.tf
             resource "aws_s3_bucket" "x" {{
@@ -486,6 +499,7 @@ fn disabling_an_applied_resource_is_reported_as_a_destruction() {
             #- a/terraform.tfstate
             aws_s3_bucket.x arn=arn:aws:s3:::logs
             {other}"#});
+        // Disable the module call that contains it.
         check_without_data_loss(&formatdoc! {r#"
             #- a/main.tf
             module "m" {{
@@ -593,17 +607,22 @@ fn resource_in_a_shared_module_is_reported_once() {
     "#});
 }
 
-/// When the installed version doesn't satisfy the constraint, the next `init` installs another one,
-/// whose contents are unknown.
+/// Version 1.0.0 is installed. If that doesn't satisfy the constraint, the next `terraform init`
+/// installs another version, whose contents are unknown.
 #[test]
 fn outdated_installed_module_does_not_predict_the_next_apply() {
+    // `module` is the code of the installed module, and `found` is part of the expected message.
     let installed = |version: &str, module: &str, found: &str| {
         // The finding expected at the module call in `a`, if any.
         let mark = match module {
+            // The module no longer declares the bucket, so the whole first line of the call is
+            // marked.
             "locals {}" if version == "~> 1.0" => {
                 format!("^^^^^^^^^^^^^^^ duplicate-identity: {found}")
             }
+            // The outdated module has no block for the bucket, so only `b` has a finding.
             "locals {}" => String::new(),
+            // The module declares the bucket, so the call's header is marked.
             _ => format!("^^^^^^^^^^^^^ duplicate-identity: {found}"),
         };
         formatdoc! {r#"
@@ -631,6 +650,7 @@ fn outdated_installed_module_does_not_predict_the_next_apply() {
         resource "aws_s3_bucket" "x" {{
           {tags}
         }}"#};
+    // The installed module drops the bucket, or gives it a new realm.
     for (module, found) in [
         ("locals {}", "stack `a` destroys"),
         (&realm, "the next apply resolves the duplicate"),
@@ -687,6 +707,8 @@ fn new_resources_from_an_outdated_installed_module_are_not_duplicates() {
             aws_sqs_queue.output id=output
         "#}
     };
+    // The installed version causes three duplicates: by a tag, an import and an output. None of
+    // them is certain if the call asks for another version.
     for (version, expected) in [("1.0.0", 3), ("2.0.0", 0)] {
         let snapshot = Fixture::new(&installed(version)).snapshot();
         assert_eq!(snapshot.duplicates().count(), expected, "{version}");
@@ -781,7 +803,7 @@ fn related_location_is_the_state_file_if_the_other_stack_has_no_block() {
 }
 
 #[test]
-fn reported_at_a_state_file_if_neither_stack_has_a_block() {
+fn duplicate_is_reported_at_a_state_file_if_neither_stack_has_a_block() {
     let text = indoc! {"
         #- a/terraform.tfstate
         aws_vpc.v id=x
@@ -895,7 +917,7 @@ fn fix_keeps_line_endings_and_byte_order_mark() {
 }
 
 #[test]
-fn fix_is_only_offered_at_the_header() {
+fn ignore_fix_is_only_offered_on_the_block_header() {
     for before in [
         "$0\n\nresource \"aws_s3_bucket\" \"x\" {}\n",
         indoc! {r#"
@@ -953,7 +975,7 @@ fn stacks_with_different_realms(provider: &str, tags: &str) -> String {
 }
 
 #[test]
-fn silent_while_the_provider_block_is_being_typed() {
+fn half_typed_provider_block_does_not_cause_a_duplicate() {
     let tags = r#"{ "gantrycd:resource-identity-realm" = "r" }"#;
     let provider = formatdoc! {r#"
         provider "aws" {{
@@ -984,6 +1006,7 @@ fn tags_of_a_data_source_are_unknown_even_if_it_filters_by_tags() {
           tags = { Name = "gantrycd" }
         }
     "#};
+    // The VPC may have more tags than the filter lists, including the realm.
     check(&stacks_with_different_realms(data, "data.aws_vpc.v.tags"));
 }
 
@@ -1001,6 +1024,7 @@ fn ignore_tags_that_covers_the_realm_creates_a_duplicate() {
         let fixture = Fixture::new(&stacks_with_different_realms(&provider, tags));
         fixture.snapshot().duplicate_count()
     };
+    // Only a prefix that certainly matches the realm tag removes the queue's realm.
     let prefixes = [r#"["gantrycd:"]"#, r#"["other:"]"#, "var.unknown"];
     assert_eq!(prefixes.map(count_duplicates), [1, 0, 0]);
 }
@@ -1018,6 +1042,7 @@ fn sensitive_import_id_is_not_reported() {
     };
     let arn = "\"arn:aws:sqs:eu-west-1:111122223333:q\"";
     let tags = r#"{ "gantrycd:resource-identity-realm" = "r" }"#;
+    // The import would duplicate the queue in `b`, but a finding would reveal the sensitive ID.
     check(&stacks_with_different_realms(
         &import(&format!("sensitive({arn})")),
         tags,
@@ -1052,6 +1077,7 @@ fn module_inherits_the_provider_by_source_regardless_of_its_local_name() {
         #- b/terraform.tfstate
         aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
     "#};
+    // The queue keeps its realm, and so isn't a duplicate, only if it inherits the `aws` provider.
     check(text);
     // The result is the same if the caller uses that local name for a different provider.
     check(&text.replace(
@@ -1068,7 +1094,7 @@ fn module_inherits_the_provider_by_source_regardless_of_its_local_name() {
 }
 
 #[test]
-fn silent_if_two_default_provider_blocks_disagree_about_the_realm() {
+fn no_duplicate_is_predicted_if_two_provider_blocks_disagree_about_the_realm() {
     let tags = r#"{ "gantrycd:resource-identity-realm" = "r" }"#;
     let one = formatdoc! {r#"
         provider "aws" {{
@@ -1101,6 +1127,7 @@ fn duplicate_is_reported_in_json_configuration() {
     "#});
 }
 
+/// An identity tag of `"null"` or `""` opts a resource out of having an identity.
 #[test]
 fn opt_out_tag_resolves_the_duplicate_even_if_other_tags_are_unknown() {
     for tags in [

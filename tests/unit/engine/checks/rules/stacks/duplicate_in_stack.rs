@@ -1,6 +1,11 @@
 //! Tests for `duplicate-in-stack`, which reports two resources in one stack that manage the same
-//! object. In a fixture, `#- path` starts a file and `^^^` marks an expected finding. A state lists
-//! one resource per line, where `id=` and `realm=` set gantrycd's identity tags.
+//! object. Objects are the same if they have the same type, the same ARN or identity tag, and the
+//! same optional *realm* tag, which separates environments such as emulators.
+//!
+//! In a fixture, `#- path` starts a file, and `^^^ CODE: TEXT` expects a finding on the line above,
+//! with `TEXT` in its message. `check` fails on any other finding. A state has one line per
+//! resource: its address, then `arn=…` or `.NAME=…` for an attribute, and `id=…` or `realm=…` for
+//! the identity and realm tags.
 
 use gantrycd_support::fixture::check;
 use indoc::{formatdoc, indoc};
@@ -38,6 +43,8 @@ fn instances_that_share_an_identity_tag_are_reported_once() {
     "#});
 }
 
+/// During a `create_before_destroy` replacement, the old (deposed) object and the new one share
+/// their tags.
 #[test]
 fn deposed_and_current_object_at_one_address_are_not_reported() {
     check(indoc! {r#"
@@ -117,12 +124,17 @@ fn message_names_the_arguments_that_make_two_subnets_collide() {
 fn copy_of_an_applied_subnet_is_reported_if_the_original_keeps_its_range() {
     let marks = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: This subnet is already managed \
                  by `aws_subnet.old`\n";
-    let ignored = "\"10.0.1.0/24\"\n  lifecycle { ignore_changes = [cidr_block] }";
+    let range_with_ignore_changes =
+        "\"10.0.1.0/24\"\n  lifecycle { ignore_changes = [cidr_block] }";
     for (old_range, marks) in [
+        // The original keeps the range that the copy asks for.
         (r#""10.0.1.0/24""#, marks),
+        // The original moves to another range, which frees the old one.
         (r#""10.0.2.0/24""#, ""),
+        // The original's new range is unknown, so it may be moving.
         ("var.range", ""),
-        (ignored, ""),
+        // Under `ignore_changes`, the argument isn't trusted to be the subnet's real range.
+        (range_with_ignore_changes, ""),
     ] {
         check(&formatdoc! {r#"
             #- main.tf
@@ -144,8 +156,11 @@ fn copy_of_an_applied_subnet_is_reported_if_the_original_keeps_its_range() {
     }
 }
 
+/// This is what a copied block looks like before its label is changed. Terraform rejects it, but
+/// the two blocks describe different parameters.
 #[test]
 fn blocks_with_the_same_address_but_different_names_are_not_reported() {
+    // The parameters' ARNs can only be predicted if the account is known, so try both ways.
     for account in ["", r#"allowed_account_ids = ["111122223333"]"#] {
         check(&formatdoc! {r#"
             #- main.tf
@@ -175,7 +190,7 @@ fn duplicate_is_reported_in_json_configuration() {
 }
 
 #[test]
-fn silent_for_different_objects() {
+fn resources_with_distinct_or_disabled_identities_are_not_reported() {
     check(indoc! {r#"
         #- main.tf
         resource "aws_vpc" "by_key" {

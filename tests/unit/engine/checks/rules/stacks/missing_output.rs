@@ -1,6 +1,9 @@
 //! Tests for `missing-output`, which reports that stack `app` reads an output that stack `net`
 //! doesn't declare. The different forms of reference are in
 //! `tests/real/tools/terraform/outputs.txt`, where they are checked against real plans.
+//!
+//! In the fixtures, `#- path` starts a file and `$0` is the cursor. A state has one line per entry:
+//! `output.NAME` for an output, or a resource's address and ARN.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
@@ -29,6 +32,7 @@ const REMOTE_STATE: &str = indoc! {r#"
     locals { net = data.terraform_remote_state.net.outputs }
 "#};
 
+/// Reads the output `old`, which `net` doesn't declare.
 const READ: &str = "output \"o\" { value = local.net.old }\n";
 /// A state for `net` that still contains outputs that are no longer declared.
 const STATE: &str = indoc! {"
@@ -40,7 +44,7 @@ const MISSING: &str = "Stack `net` has no output named `old`";
 
 /// Returns the stacks `net` and `app`, with `reader` as `app/main.tf`, followed by the files in
 /// `more`.
-fn workspace(reader: &str, more: &str) -> String {
+fn stacks(reader: &str, more: &str) -> String {
     formatdoc! {r#"
         {OWNER}
         #- app/source.tf
@@ -80,7 +84,7 @@ fn comments_inside_a_type_or_reference_do_not_hide_a_missing_output() {
         #- app/other.tf
         output "o" { value = local /* shared */ .net.old }"#};
     for reader in [typed, spaced] {
-        assert_eq!(titles(&workspace(reader, "")), [MISSING], "{reader}");
+        assert_eq!(titles(&stacks(reader, "")), [MISSING], "{reader}");
     }
 }
 
@@ -90,82 +94,86 @@ fn output_name_from_a_default_is_ignored_if_the_state_contradicts_it() {
         variable "name" { default = "old" }
         output "o" { value = local.net[var.name] }
         resource "aws_s3_bucket" "b" { bucket = var.name }"#};
+    // The bucket's name in the state shows whether the stack really uses the default.
     for (bucket, expected) in [("old", &[MISSING][..]), ("other", &[])] {
         let state = format!("#- app/terraform.tfstate\naws_s3_bucket.b arn=arn:aws:s3:::{bucket}");
-        assert_eq!(titles(&workspace(reader, &state)), expected, "{bucket}");
+        assert_eq!(titles(&stacks(reader, &state)), expected, "{bucket}");
     }
 }
 
 #[test]
 fn removed_output_that_is_still_in_the_state_is_reported_in_both_stacks() {
     assert_eq!(
-        titles(&workspace(READ, STATE)),
+        titles(&stacks(READ, STATE)),
         [
             "The next apply of stack `net` removes the output `old`",
             "The next apply breaks stack `app` by removing the output `old`"
         ]
     );
+    // If the output isn't in the state either, only `app` has a finding.
     assert_eq!(
-        titles(&workspace(
-            READ,
-            "#- net/terraform.tfstate\noutput.vpc_id\n"
-        )),
+        titles(&stacks(READ, "#- net/terraform.tfstate\noutput.vpc_id\n")),
         [MISSING]
     );
-    assert!(titles(&workspace("locals { a = try(local.net.old, 1) }", STATE)).is_empty());
+    // A read with a fallback doesn't fail.
+    assert!(titles(&stacks("locals { a = try(local.net.old, 1) }", STATE)).is_empty());
 }
 
 #[test]
-fn silent_if_the_upstream_configuration_cannot_be_read_completely() {
+fn output_is_not_reported_missing_if_the_upstream_stack_is_partly_unreadable() {
     for file in [
+        // A file with a syntax error or a misspelled keyword may declare the output.
         "#- net/x.tf.json\n{\n",
         "#- net/x.tf\noutput \"ol\n",
         "#- net/x.tf\noutpu \"old\" {}\n",
+        // So may a Terragrunt module whose source is unknown.
         indoc! {r#"
             #- net/terragrunt.hcl
             terraform { source = get_env("S") }
         "#},
     ] {
         assert!(
-            titles(&workspace(READ, &[file, STATE].concat())).is_empty(),
+            titles(&stacks(READ, &[file, STATE].concat())).is_empty(),
             "{file}"
         );
     }
-    assert!(titles(&workspace(READ, STATE).replace(OWNER, "")).is_empty());
+    // Only the state of `net` is available, without any configuration.
+    assert!(titles(&stacks(READ, STATE).replace(OWNER, "")).is_empty());
 }
 
 #[test]
 fn reading_the_stacks_own_state_or_an_ignored_data_source_is_not_reported() {
+    // Here the data source and the read are part of `net` itself.
     assert!(titles(&[OWNER, REMOTE_STATE, READ, STATE].concat()).is_empty());
     let comment = "# gantrycd:resource-identity: ignore=true\ndata \"";
-    assert!(titles(&workspace(READ, STATE).replace("data \"", comment)).is_empty());
+    assert!(titles(&stacks(READ, STATE).replace("data \"", comment)).is_empty());
 }
 
 #[test]
-fn silent_if_any_stack_that_writes_the_state_declares_the_output() {
-    let second = indoc! {r#"
+fn output_is_not_reported_missing_if_any_writer_of_the_state_declares_it() {
+    let second_writer = indoc! {r#"
         #- other/main.tf
         terraform {
           backend "local" { path = "../net/terraform.tfstate" }
         }
     "#};
-    assert_eq!(titles(&workspace(READ, second)), [MISSING]);
+    assert_eq!(titles(&stacks(READ, second_writer)), [MISSING]);
     assert!(
-        titles(&workspace(
+        titles(&stacks(
             READ,
-            &[second, "output \"old\" { value = 1 }\n"].concat()
+            &[second_writer, "output \"old\" { value = 1 }\n"].concat()
         ))
         .is_empty()
     );
 }
 
 #[test]
-fn silent_if_the_read_depends_on_a_default_that_a_tfvars_file_may_override() {
+fn read_is_not_reported_if_a_tfvars_file_may_disable_it() {
     let reader = indoc! {r#"
         variable "on" { default = true }
         locals { a = var.on ? local.net.old : 1 }"#};
-    assert_eq!(titles(&workspace(reader, "")), [MISSING]);
-    assert!(titles(&workspace(reader, "#- prod.tfvars\non = false\n")).is_empty());
+    assert_eq!(titles(&stacks(reader, "")), [MISSING]);
+    assert!(titles(&stacks(reader, "#- prod.tfvars\non = false\n")).is_empty());
 }
 
 #[test]
@@ -183,21 +191,25 @@ fn reference_is_reported_only_if_terraform_evaluates_its_block() {
     for (reader, count) in [
         (provider.to_owned(), 0),
         (format!(r#"{provider}resource "aws_vpc" "v" {{}}"#), 1),
+        // The content of a dynamic block is only certain to be evaluated if `for_each` is known and
+        // not empty.
         (dynamic.replace("EACH", "[1]"), 1),
         (dynamic.replace("EACH", "[]"), 0),
         (dynamic.replace("EACH", "local.net.vpc_id"), 0),
+        // The outputs reach the content through the iterator.
         (
             dynamic
                 .replace("local.net", "logs.value")
                 .replace("EACH", "[local.net]"),
             1,
         ),
+        // A finding would reveal the sensitive name.
         (
             r#"locals { a = local.net[sensitive("old")] }"#.to_owned(),
             0,
         ),
     ] {
-        assert_eq!(titles(&workspace(&reader, "")).len(), count, "{reader}");
+        assert_eq!(titles(&stacks(&reader, "")).len(), count, "{reader}");
     }
 }
 
@@ -206,15 +218,18 @@ fn tfe_outputs_matches_a_workspace_only_on_the_same_host_and_organization() {
     // Each case is an argument of the provider, an argument of the data source, and the number of
     // stacks that the data source matches.
     for (provider, argument, count) in [
+        // The organization can come from either block, but the data source takes precedence.
         ("", r#"organization = "shop""#, 1),
         (r#"organization = "shop""#, "", 1),
         (r#"organization = "shop""#, r#"organization = "other""#, 0),
+        // The host is different or unknown.
         (
             r#"hostname = "tfe.example.com""#,
             r#"organization = "shop""#,
             0,
         ),
         ("hostname = var.unknown", r#"organization = "shop""#, 0),
+        // The organization is unknown.
         ("", "", 0),
     ] {
         let text = formatdoc! {r#"
@@ -233,13 +248,15 @@ fn tfe_outputs_matches_a_workspace_only_on_the_same_host_and_organization() {
             }}
             locals {{ a = [data.tfe_outputs.net.values.old, data.tfe_outputs.net.nonsensitive_values.old] }}
         "#};
+        // A match produces one finding for `values` and one for `nonsensitive_values`.
         assert_eq!(titles(&text), [MISSING; 2].repeat(count), "{text}");
         assert_eq!(Fixture::new(&text).snapshot().dependencies().count(), count);
     }
 }
 
 #[test]
-fn cycles_long_chains_and_nested_loops_terminate() {
+fn analysis_terminates_despite_cyclic_locals_and_deeply_nested_loops() {
+    // 500 locals that refer to each other in a cycle, and 12 nested loops of 6 elements each.
     let chain: String = (0..500)
         .map(|at| format!("l{at} = true ? local.l{} : local.net\n", at + 1))
         .collect();
@@ -254,14 +271,14 @@ fn cycles_long_chains_and_nested_loops_terminate() {
           loops = {loops}
         }}
         {READ}"};
-    assert_eq!(titles(&workspace(&reader, "")), [MISSING]);
+    assert_eq!(titles(&stacks(&reader, "")), [MISSING]);
 }
 
 #[test]
-fn no_fix_guesses_an_output_from_its_spelling() {
+fn misspelled_output_name_only_offers_a_suppression_fix() {
     for reference in [".NAME", r#"["NAME"]"#] {
         let line = format!("locals {{ a = local.net{reference} }}");
-        let before = workspace(&line.replace("NAME", "vp$0cid"), "");
+        let before = stacks(&line.replace("NAME", "vp$0cid"), "");
         assert_eq!(
             fixture::actions(&before),
             ["Suppress missing-output here with a comment"]
@@ -271,7 +288,7 @@ fn no_fix_guesses_an_output_from_its_spelling() {
 
 #[test]
 fn rename_fix_is_not_offered_for_a_computed_name_or_a_read_of_several_states() {
-    let both = indoc! {r#"
+    let reads_two_states = indoc! {r#"
         data "terraform_remote_state" "all" {
           for_each = toset(["net", "other"])
           backend  = "local"
@@ -279,11 +296,12 @@ fn rename_fix_is_not_offered_for_a_computed_name_or_a_read_of_several_states() {
         }
         locals { a = [for state in data.terraform_remote_state.all : state.outputs.o$0ld] }"#};
     for (reader, has_fix) in [
-        (both, false),
-        (&both.replace(r#", "other""#, ""), true),
+        (reads_two_states, false),
+        (&reads_two_states.replace(r#", "other""#, ""), true),
         (r#"locals { a = local.net[lower("O$0LD")] }"#, false),
     ] {
-        let actions = fixture::actions(&workspace(reader, STATE).replace("vpc_id", "old_id"));
+        // `net` renames its output from `old` to `old_id`, so the fix would update the reference.
+        let actions = fixture::actions(&stacks(reader, STATE).replace("vpc_id", "old_id"));
         assert_eq!(
             actions.iter().any(|title| title.contains("old_id")),
             has_fix,
@@ -301,7 +319,9 @@ fn incremental_results_match_a_fresh_analysis_after_every_edit() {
         }
         module "n" { source = "../n" }
     "#};
-    let versions = [
+    // Each edit is a file and its new text. Between them, they read the missing output directly,
+    // through a module's input or output, in a condition and in a provider, and declare it.
+    let edits = [
         ("app/main.tf", format!("{calls}{READ}")),
         (
             "app/main.tf",
@@ -332,7 +352,7 @@ fn incremental_results_match_a_fresh_analysis_after_every_edit() {
         ("net/more.tf", "output \"old\" { value = 1 }\n".to_owned()),
         ("net/more.tf", String::new()),
     ];
-    let fixture = Fixture::new(&workspace(
+    let fixture = Fixture::new(&stacks(
         calls,
         &formatdoc! {"
             {STATE}
@@ -341,21 +361,23 @@ fn incremental_results_match_a_fresh_analysis_after_every_edit() {
             #- net/more.tf
         "},
     ));
-    let (mut edited, mut analyzer, settings) = (
+    let (mut workspace, mut analyzer, settings) = (
         fixture.workspace(),
         Analyzer::default(),
         Settings::default(),
     );
-    let mut findings = CheckRunner::new(&analyzer.update(&mut edited).0, &settings);
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
     let mut steps_with_findings = 0;
     // Apply every ordered pair of edits, one after the other.
-    let pairs = versions
-        .iter()
-        .flat_map(|first| versions.iter().flat_map(move |second| [first, second]));
+    let pairs = edits.iter().flat_map(|first| {
+        edits
+            .iter()
+            .flat_map(move |second_writer| [first, second_writer])
+    });
     for (step, (path, text)) in pairs.enumerate() {
         std::fs::write(fixture.path(path), text).unwrap();
-        edited.open_document(&fixture.path(path), Source::new(text));
-        let (snapshot, diff) = analyzer.update(&mut edited);
+        workspace.open_document(&fixture.path(path), Source::new(text));
+        let (snapshot, diff) = analyzer.update(&mut workspace);
         findings.update_single_stack(&snapshot, &diff, &settings);
         findings.update_cross_stack(&snapshot);
         let found: Vec<_> = findings.by_file().all().cloned().collect();

@@ -1,6 +1,6 @@
 //! Tests for `missing-stack`, which reports a Terragrunt dependency or a `terraform_remote_state`
-//! block that points to a stack that doesn't exist. In a fixture, `#- path` starts a file and `^^^`
-//! marks an expected finding.
+//! block that points to a stack that doesn't exist. In a fixture, `#- path` starts a file, and `^^^
+//! SEVERITY CODE: TEXT` expects a finding on the line above, with `TEXT` in its message.
 
 use gantrycd_checks as checks;
 use gantrycd_checks::{Finding, Severity};
@@ -14,6 +14,7 @@ const WEB: &str = indoc! {r#"
     #- web/terragrunt.hcl
 "#};
 
+/// Returns the `missing-stack` findings for a fixture.
 fn findings(text: &str) -> Vec<Finding> {
     let findings = checks::run(&Fixture::new(text).snapshot(), &Default::default());
     Vec::from_iter(findings.into_iter().filter(|it| it.code == "missing-stack"))
@@ -33,9 +34,10 @@ fn missing_unit_is_reported_in_dependency_and_dependencies_blocks() {
 }
 
 #[test]
-fn dependency_that_is_disabled_or_may_be_a_unit_is_not_reported() {
+fn dependency_is_not_reported_unless_it_is_certainly_enabled_and_missing() {
     // Each case is the body of the `dependency` block, and the blocks or files that follow it.
     for (arguments, rest) in [
+        // The dependency is disabled, or may be.
         ("config_path = \"../ecr\"\nenabled = false", ""),
         (
             indoc! {r#"
@@ -43,9 +45,11 @@ fn dependency_that_is_disabled_or_may_be_a_unit_is_not_reported() {
                 enabled = get_env("A") == """#},
             "",
         ),
+        // The path is unknown, outside the repository, or in a directory that Terragrunt generates.
         (r#"config_path = get_env("A")"#, ""),
         (r#"config_path = "../../outside""#, ""),
         (r#"config_path = "../net/.terragrunt-stack/vpc""#, ""),
+        // The unit that has the dependency is excluded from every run.
         (
             r#"config_path = "../ecr""#,
             indoc! {r#"
@@ -54,9 +58,11 @@ fn dependency_that_is_disabled_or_may_be_a_unit_is_not_reported() {
                   actions = ["all"]
                 }"#},
         ),
+        // The target is a unit, a stack file or an explicitly named file.
         (r#"config_path = "../ecr""#, "#- ecr/terragrunt.hcl\n"),
         (r#"config_path = "../ecr""#, "#- ecr/terragrunt.stack.hcl\n"),
         (r#"config_path = "../ecr/other.hcl""#, "#- ecr/other.hcl\n"),
+        // The target is a unit, although gantrycd-ls is told to exclude it.
         (
             r#"config_path = "../ecr""#,
             indoc! {r#"
@@ -65,6 +71,7 @@ fn dependency_that_is_disabled_or_may_be_a_unit_is_not_reported() {
                 #- gantrycd.hcl
                 exclude = ["ecr/**"]"#},
         ),
+        // The stack file generates a unit at an unknown path, which may be the target.
         (
             r#"config_path = "../net/vpc""#,
             indoc! {r#"
@@ -128,10 +135,11 @@ fn backend(directory: &str, key: &str) -> String {
     "#}
 }
 
-/// Returns the findings when the cache shows that stack `a` used to store its state under the key
-/// `a`. `owner` holds the current files of that stack. Stack `b` reads the state at `key`, with
-/// `arguments` added to its data source.
+/// Returns the findings when the state cached by `gantrycd-ls refresh` shows that stack `a` used to
+/// store its state under the key `a`. `owner` holds the current files of that stack. Stack `b`
+/// reads the state at `key`, with `arguments` added to its data source.
 fn findings_after_refresh(owner: &str, key: &str, arguments: &str) -> Vec<Finding> {
+    // Analyze the old configuration to find the backend address that the cache would have recorded.
     let before = Fixture::new(&backend("a", "a")).snapshot();
     let address = before.stacks.plan_at(0).stored_address("default").unwrap();
     let reader = backend("b", "b");
@@ -170,12 +178,16 @@ fn reading_the_state_of_a_deleted_or_relocated_stack_is_reported() {
 }
 
 #[test]
-fn state_that_is_still_written_unknown_or_not_read_is_not_reported() {
+fn remote_state_is_not_reported_unless_it_reads_an_abandoned_state() {
     for (owner, key, arguments) in [
+        // A stack still writes the state, even if its directory was renamed.
         (backend("a", "a"), "a", ""),
         (backend("renamed", "a"), "a", ""),
+        // The data source has followed the stack to its new key.
         (backend("a", "new"), "new", ""),
+        // No stack here ever wrote this key, so it may belong to another repository.
         (String::new(), "other-repository", ""),
+        // The data source is disabled, or has an ignore comment.
         (String::new(), "a", "count = 0"),
         (
             String::new(),

@@ -1,7 +1,12 @@
 //! Tests for conflicts between different resources: `same-slot` (a setting or name that can exist
 //! only once, such as a bucket's policy), `exclusive-list` (an authoritative list that removes
 //! another stack's entry) and `destroys-parent` (destroying an object that contains another stack's
-//! resource). In a block's body, `;` stands for a line break.
+//! resource).
+//!
+//! In the fixtures, `#- path` starts a file and `$0` is the cursor. A state has one line per
+//! resource: its address, then `arn=…` or `.NAME=…` for an attribute, and `@KEY=…` for the resource
+//! identity that Terraform records. The line `output.x` makes a state non-empty without adding a
+//! resource.
 
 mod edited_keys;
 mod endpoints;
@@ -19,10 +24,12 @@ const AWS: &str = indoc! {r#"
       allowed_account_ids = ["111122223333"]
     }
 "#};
-/// This and the next two constants are resources as they appear in a fixture's state.
+/// The state line of the notification setting of the bucket `logs`.
 const NOTIFICATION: &str = "aws_s3_bucket_notification.x .bucket=logs";
+/// The state line of the security group `sg-1`.
 const GROUP: &str =
     "aws_security_group.x .id=sg-1 arn=arn:aws:ec2:eu-west-1:111122223333:security-group/sg-1";
+/// The state line of a standalone rule that opens port 22 in [`GROUP`].
 const RULE: &str = "aws_vpc_security_group_ingress_rule.x .security_group_id=sg-1 .ip_protocol=tcp \
                     .from_port=22 .to_port=22 .cidr_ipv4=10.0.0.0/8";
 const AZURE_GROUP: &str = "/subscriptions/12345678-1234-1234-1234-123456789012/resourceGroups/g";
@@ -73,7 +80,7 @@ fn assert_conflicts(a: [&str; 2], b: [&str; 2], expected: &str) {
     let text = workspace(a, b);
     let findings = checks::run(&Fixture::new(&text).snapshot(), &Default::default());
     assert!(findings.iter().all(|it| it.code != "syntax"), "{text}");
-    let harms = findings.iter().filter_map(|finding| {
+    let conflicts = findings.iter().filter_map(|finding| {
         Some(format!(
             "{} {} {}",
             finding.stack_name()?,
@@ -81,11 +88,13 @@ fn assert_conflicts(a: [&str; 2], b: [&str; 2], expected: &str) {
             finding.harm()?.as_str()
         ))
     });
-    assert_eq!(Vec::from_iter(harms).join(", "), expected, "{text}");
+    assert_eq!(Vec::from_iter(conflicts).join(", "), expected, "{text}");
 }
 
 #[test]
 fn comment_or_unused_local_does_not_hide_a_conflict() {
+    // Stack `b` adds the notification that `a` already has. Its default tags are unknown, which
+    // only matters if they could set a *realm*, the tag that separates objects with the same name.
     let owner = block("aws_s3_bucket_notification", r#"bucket = "logs""#);
     let provider = indoc! {r#"
         provider "aws" {
@@ -130,7 +139,7 @@ fn comment_or_unused_local_does_not_hide_a_conflict() {
 }
 
 #[test]
-fn second_bucket_notification_is_reported_through_references_modules_and_for_each() {
+fn second_notification_is_reported_only_if_it_is_certainly_for_the_same_bucket() {
     let setting = |body: &str| block("aws_s3_bucket_notification", body);
     let owner = setting(r#"bucket = "logs""#);
     let in_module = setting("bucket = var.name");
@@ -162,23 +171,35 @@ fn second_bucket_notification_is_reported_through_references_modules_and_for_eac
         }
     "#};
     for (configuration, is_reported) in [
+        // The bucket is named directly, or through a module, `for_each` or a data source.
         (owner.clone(), true),
         (module, true),
         (
-            setting(r#"for_each = toset(["other", "logs"]);bucket = each.key"#),
+            setting(indoc! {r#"
+                for_each = toset(["other", "logs"])
+                bucket = each.key"#}),
             true,
         ),
         (
             data.to_owned() + &setting("bucket = data.aws_s3_bucket.d.id"),
             true,
         ),
+        // The bucket differs, the resource is disabled, or the name is sensitive or unknown.
         (setting(r#"bucket = "logs-2""#), false),
-        (setting(r#"count = 0;bucket = "logs""#), false),
+        (
+            setting(indoc! {r#"
+                count = 0
+                bucket = "logs""#}),
+            false,
+        ),
         (setting(r#"bucket = sensitive("logs")"#), false),
         (setting("bucket = var.unknown"), false),
+        // A policy is a different setting of the bucket.
         (block("aws_s3_bucket_policy", r#"bucket = "logs""#), false),
+        // A bucket in another realm or in an emulator is a different bucket.
         (realm.to_owned() + &owner, false),
         (emulator.to_owned() + &owner, false),
+        // A comment suppresses the finding.
         (
             format!("# gantrycd:resource-identity: ignore=true\n{owner}"),
             false,
@@ -210,6 +231,7 @@ fn conflict_is_reported_only_if_custom_endpoints_point_to_aws() {
         (r#""https://vpce-1.sts.eu-west-1.vpce.amazonaws.com""#, true),
         (r#""https://sts.eu-west-1.api.aws""#, true),
         ("null", true),
+        // These may be emulators, even if the hostname contains `amazonaws.com`.
         (r#""http://localhost:4566""#, false),
         (r#""https://localhost.localstack.cloud:4566""#, false),
         (r#""https://minio.example.com""#, false),
@@ -218,6 +240,7 @@ fn conflict_is_reported_only_if_custom_endpoints_point_to_aws() {
             r#""http://ec2-1-2-3-4.compute-1.amazonaws.com:4566""#,
             false,
         ),
+        // The default is null, but may be overridden.
         ("var.url", false),
     ] {
         let configuration = with_provider(&format!("endpoints {{ sts = {address} }}"));
@@ -228,12 +251,14 @@ fn conflict_is_reported_only_if_custom_endpoints_point_to_aws() {
         };
         assert_conflicts([&owner, NOTIFICATION], [&configuration, ""], expected);
     }
+    // A dynamic `endpoints` block may point to an emulator too.
     let dynamic = with_provider(indoc! {r#"
         dynamic "endpoints" {
           for_each = [1]
           content {}
         }"#});
     assert_conflicts([&owner, NOTIFICATION], [&dynamic, ""], "");
+    // The all-zero account in a state also indicates an emulator.
     let emulated =
         format!("{NOTIFICATION} @account_id=000000000000 @region=eu-west-1 @bucket=logs");
     assert_conflicts([&owner, NOTIFICATION], [&owner, &emulated], "");
@@ -245,17 +270,24 @@ fn reported_effect_depends_on_how_a_shared_setting_is_edited() {
     let owner = setting(r#"bucket = "logs""#);
     let overwrites = "a same-slot overwrites, b same-slot overwrites";
     for (configuration, expected) in [
+        // Both stacks keep managing the setting.
         (owner.clone(), overwrites),
         (
-            setting(r#"bucket = "new";lifecycle {;ignore_changes = [bucket];}"#),
+            setting(indoc! {r#"
+                bucket = "new"
+                lifecycle {
+                  ignore_changes = [bucket]
+                }"#}),
             overwrites,
         ),
+        // Moving or disabling the setting deletes it from `logs`, which no comment can suppress.
         (setting(r#"bucket = "new""#), "b same-slot destroys"),
         (setting("count = 0"), "b same-slot destroys"),
         (
             format!("# gantrycd-ls: allow same-slot\n{}", setting("count = 0")),
             "b same-slot destroys",
         ),
+        // Stack `b` lets go of the setting without deleting it.
         (forget("aws_s3_bucket_notification"), ""),
     ] {
         assert_conflicts(
@@ -264,6 +296,7 @@ fn reported_effect_depends_on_how_a_shared_setting_is_edited() {
             expected,
         );
     }
+    // Both stacks delete it, so neither loses anything.
     assert_conflicts(["", NOTIFICATION], ["", NOTIFICATION], "");
     // If both states record a resource identity (the `@` keys), the conflict is a duplicate
     // instead.
@@ -281,7 +314,13 @@ fn reported_effect_depends_on_how_a_shared_setting_is_edited() {
 #[test]
 fn role_name_conflicts_within_an_account_even_under_another_path() {
     let role = |path: &str| {
-        AWS.to_owned() + &block("aws_iam_role", &format!(r#"name = "CI";path = "{path}""#))
+        AWS.to_owned()
+            + &block(
+                "aws_iam_role",
+                &formatdoc! {r#"
+                    name = "CI"
+                    path = "{path}""#},
+            )
     };
     let recorded = "aws_iam_role.x arn=arn:aws:iam::111122223333:role/CI .name=CI";
     assert_conflicts(
@@ -289,6 +328,7 @@ fn role_name_conflicts_within_an_account_even_under_another_path() {
         [&role("/team/"), ""],
         "b same-slot fails",
     );
+    // The account of `b` is different, or unknown.
     assert_conflicts(
         [&role("/"), recorded],
         [&role("/team/").replace("1111", "4444"), ""],
@@ -299,15 +339,18 @@ fn role_name_conflicts_within_an_account_even_under_another_path() {
         [&role("/team/").replace(AWS, ""), ""],
         "",
     );
+    // The two roles can't both exist, so if both are recorded, one state must be outdated.
     let outdated = recorded.replace("role/", "role/team/");
     assert_conflicts([&role("/"), recorded], [&role("/team/"), &outdated], "");
 }
 
 #[test]
-fn deleted_resource_is_reported_only_if_all_providers_share_its_account() {
+fn deleting_a_shared_role_policy_is_reported_only_if_its_account_is_certain() {
     let owner = AWS.to_owned() + &block("aws_iam_role_policy", "");
     let recorded = "aws_iam_role_policy.x .role=ci .name=logs";
     let alias = AWS.replace("{\n", "{\n  alias = \"other\"\n");
+    // Stack `b` has deleted the policy's block, and has a second provider. The policy's account is
+    // only certain if both providers use the same one.
     for (other, expected) in [
         (alias.clone(), "b same-slot destroys"),
         (alias.replace("1111", "4444"), ""),
@@ -326,10 +369,12 @@ fn new_dns_record_takes_its_zone_from_a_data_source_in_the_state() {
     let recorded = "aws_route53_record.x .zone_id=Z1 .name=www .fqdn=www.shop.test .type=A";
     let zone =
         "data.aws_route53_zone.z arn=arn:aws:route53:::hostedzone/Z1 .zone_id=Z1 .name=shop.test";
+    // Each case is the zone that `b` looks up, its record's name, and the expected finding.
     for (zone_name, name, expected) in [
         ("shop.test", "WWW.shop.test.", "b same-slot fails"),
         ("shop.test", "www", "b same-slot fails"),
         ("shop.test", "api", ""),
+        // The data source was edited, so the zone in the state no longer applies.
         ("other.test", "www", ""),
     ] {
         let data = formatdoc! {r#"
@@ -337,8 +382,10 @@ fn new_dns_record_takes_its_zone_from_a_data_source_in_the_state() {
               name = "{zone_name}"
             }}
         "#};
-        let body =
-            format!(r#"zone_id = data.aws_route53_zone.z.zone_id;name = "{name}";type = "A""#);
+        let body = formatdoc! {r#"
+            zone_id = data.aws_route53_zone.z.zone_id
+            name = "{name}"
+            type = "A""#};
         assert_conflicts(
             [&owner, recorded],
             [&(data + &block("aws_route53_record", &body)), zone],
@@ -352,7 +399,10 @@ fn renaming_a_shared_dns_record_is_reported_as_a_destruction() {
     let record = |name: &str| {
         block(
             "aws_route53_record",
-            &format!(r#"zone_id = "Z1";name = "{name}";type = "A""#),
+            &formatdoc! {r#"
+                zone_id = "Z1"
+                name = "{name}"
+                type = "A""#},
         )
     };
     let recorded = "aws_route53_record.x .zone_id=Z1 .name=a.shop.test .fqdn=a.shop.test .type=A";
@@ -364,35 +414,52 @@ fn renaming_a_shared_dns_record_is_reported_as_a_destruction() {
 }
 
 #[test]
-fn inline_ingress_rules_are_reported_only_if_they_certainly_omit_another_stacks_rule() {
+fn inline_rules_are_reported_if_they_certainly_omit_the_rule_of_another_stack() {
     let child = block("aws_vpc_security_group_ingress_rule", "");
+    // Returns the braces and body of an inline TCP rule.
     let rule = |port: &str, source: &str| {
-        format!(
-            r#"{{;protocol = "6";from_port = {port};to_port = {port};cidr_blocks = [{source}];}}"#
-        )
+        formatdoc! {r#"
+            {{
+              protocol = "6"
+              from_port = {port}
+              to_port = {port}
+              cidr_blocks = [{source}]
+            }}"#}
     };
     let dynamic = |ports: &str| {
-        format!(
-            r#"dynamic "ingress" {{;for_each = {ports};content {};}}"#,
-            rule("ingress.value", "\"10.0.0.0/8\"")
-        )
+        let content = rule("ingress.value", "\"10.0.0.0/8\"");
+        formatdoc! {r#"
+            dynamic "ingress" {{
+              for_each = {ports}
+              content {content}
+            }}"#}
     };
     for (body, is_reported) in [
+        // The inline rules of `a` lack port 22 from 10.0.0.0/8, so its apply deletes the rule of
+        // `b`.
         (format!("ingress {}", rule("443", "\"10.0.0.0/8\"")), true),
         (format!("ingress {}", rule("22", "\"192.0.2.0/24\"")), true),
         (format!("ingress {}", rule("443", "var.unknown")), true),
         ("ingress = []".to_owned(), true),
         (dynamic("[80, 443]"), true),
+        // The inline rules include that rule, or may do so.
         (
             format!("ingress {}", rule("22", r#""192.0.2.0/24", "10.0.0.0/8""#)),
             false,
         ),
         (format!("ingress {}", rule("22", "var.unknown")), false),
+        // Stack `a` doesn't enforce its list of ingress rules.
         (format!("egress {}", rule("443", "\"10.0.0.0/8\"")), false),
         (
-            "ingress = [];lifecycle {;ignore_changes = [ingress];}".to_owned(),
+            indoc! {"
+                ingress = []
+                lifecycle {
+                  ignore_changes = [ingress]
+                }"}
+            .to_owned(),
             false,
         ),
+        // The list is unknown, includes the rule, or isn't set at all.
         ("ingress = var.unknown".to_owned(), false),
         (dynamic("[80, 22]"), false),
         (dynamic("[]"), false),
@@ -410,6 +477,7 @@ fn inline_ingress_rules_are_reported_only_if_they_certainly_omit_another_stacks_
             expected,
         );
     }
+    // Nothing is lost if `b` deletes its rule anyway.
     assert_conflicts(
         [&block("aws_security_group", "ingress = []"), GROUP],
         ["", RULE],
@@ -418,9 +486,15 @@ fn inline_ingress_rules_are_reported_only_if_they_certainly_omit_another_stacks_
 }
 
 #[test]
-fn subnet_removes_another_stacks_tag_unless_it_declares_or_ignores_it() {
+fn subnet_is_reported_if_its_apply_removes_a_tag_that_another_stack_adds() {
     let subnet = "aws_subnet.x arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-1";
-    let child = AWS.to_owned() + &block("aws_ec2_tag", r#"resource_id = "subnet-1";key = "team""#);
+    let child = AWS.to_owned()
+        + &block(
+            "aws_ec2_tag",
+            indoc! {r#"
+                resource_id = "subnet-1"
+                key = "team""#},
+        );
     let ignoring = indoc! {r#"
         provider "aws" {
           ignore_tags {
@@ -442,14 +516,20 @@ fn subnet_removes_another_stacks_tag_unless_it_declares_or_ignores_it() {
 fn google_iam_policy_is_reported_if_its_data_source_omits_another_stacks_member() {
     let member = block(
         "google_pubsub_topic_iam_member",
-        r#"topic = "t";member = "user:Al@shop.test""#,
+        indoc! {r#"
+            topic = "t"
+            member = "user:Al@shop.test""#},
     );
     let recorded = "google_pubsub_topic_iam_member.x .topic=projects/shop-prod/topics/t \
                     .project=shop-prod .role=roles/viewer .member=user:al@shop.test";
     let policy = block(
         "google_pubsub_topic_iam_policy",
-        r#"topic = "t";policy_data = data.google_iam_policy.p.policy_data"#,
+        indoc! {r#"
+            topic = "t"
+            policy_data = data.google_iam_policy.p.policy_data"#},
     );
+    // Each case is the project, role and member of the policy in `a`. Stack `b` has made `al` a
+    // viewer in `shop-prod`.
     for (project, role, name, expected) in [
         (
             "shop-prod",
@@ -463,6 +543,7 @@ fn google_iam_policy_is_reported_if_its_data_source_omits_another_stacks_member(
             "\"user:al@shop.test\"",
             "a exclusive-list destroys",
         ),
+        // The policy includes that grant, may include it, or is for another project.
         ("shop-prod", "viewer", "\"user:al@shop.test\"", ""),
         ("shop-prod", "viewer", "var.unknown", ""),
         ("shop-test", "viewer", "\"user:bo@shop.test\"", ""),
@@ -489,14 +570,17 @@ fn destroying_a_security_group_is_reported_if_another_stack_keeps_a_rule_in_it()
         block("aws_vpc_security_group_ingress_rule", ""),
     );
     let tainted = format!("{GROUP} tainted");
+    // The group is deleted, or replaced because it's tainted.
     assert_conflicts(["", GROUP], [&rule, RULE], "a destroys-parent destroys");
     assert_conflicts(
         [&group, &tainted],
         [&rule, RULE],
         "a destroys-parent destroys",
     );
+    // The group is kept, or only dropped from the state.
     assert_conflicts([&group, GROUP], [&rule, RULE], "");
     assert_conflicts([&forget("aws_security_group"), GROUP], [&rule, RULE], "");
+    // Stack `b` deletes its rule, suppresses the finding, or moves the rule to another group.
     assert_conflicts(["", GROUP], ["", RULE], "");
     let allowed = format!("# gantrycd-ls: allow destroys-parent\n{rule}");
     assert_conflicts(["", GROUP], [&allowed, RULE], "");
@@ -515,7 +599,7 @@ fn azure_features_decide_whether_deleting_a_nonempty_group_fails_or_destroys() {
         format!("azurerm_virtual_network.x .id={network}"),
     );
     let owner = [&*block("azurerm_virtual_network", ""), &content];
-    for (features, harm) in [
+    for (features, effect) in [
         ("", "fails"),
         (
             indoc! {"
@@ -535,7 +619,7 @@ fn azure_features_decide_whether_deleting_a_nonempty_group_fails_or_destroys() {
         assert_conflicts(
             [&provider, &group],
             owner,
-            &format!("a destroys-parent {harm}"),
+            &format!("a destroys-parent {effect}"),
         );
     }
     // An association shares its subnet's ID, but deleting it doesn't delete the subnet.
@@ -551,9 +635,11 @@ fn azure_features_decide_whether_deleting_a_nonempty_group_fails_or_destroys() {
     );
 }
 
+/// The state lines of the bucket `logs` and one of its settings.
 const BUCKET: &str = "aws_s3_bucket.x arn=arn:aws:s3:::logs .bucket=logs\n\
                       aws_s3_bucket_public_access_block.x .bucket=logs";
 
+/// Returns the resource blocks for [`BUCKET`].
 fn bucket_with_setting() -> String {
     block("aws_s3_bucket", r#"bucket = "logs""#)
         + &block(
@@ -589,12 +675,14 @@ fn fix_that_keeps_a_bucket_also_keeps_its_shared_settings() {
         forget("aws_s3_bucket"),
         forget("aws_s3_bucket_public_access_block"),
     );
+    // If `b` only has a `removed` block for the bucket, it still destroys the shared setting.
     assert_conflicts([&shared, BUCKET], [&bucket, BUCKET], "b same-slot destroys");
     assert_conflicts(
         [&shared, BUCKET],
         [&(bucket.clone() + &setting), BUCKET],
         "",
     );
+    // When `b` has deleted both blocks, the fix therefore adds both `removed` blocks.
     let deleted = workspace(
         [&shared, BUCKET],
         [&format!("$0{}", provider.trim_end()), BUCKET],
@@ -629,10 +717,14 @@ fn hover_on_each_conflicting_resource_names_the_other() {
 fn conflict_in_a_shared_module_is_reported_once_for_all_its_stacks() {
     let list = block(
         "aws_iam_role_policies_exclusive",
-        r#"role_name = "ci";policy_names = []"#,
+        indoc! {r#"
+            role_name = "ci"
+            policy_names = []"#},
     );
     let slot = block("aws_s3_bucket_notification", r#"bucket = "logs""#);
     let child = AWS.to_owned() + &block("aws_iam_role_policy", "");
+    // Stacks `a` to `d` call a module with a notification and an exclusive list of role policies.
+    // That list omits the policy of stack `e`.
     let mut text = formatdoc! {"
         #- m/main.tf
         {slot}{list}
@@ -644,7 +736,7 @@ fn conflict_in_a_shared_module_is_reported_once_for_all_its_stacks() {
     for stack in ["a", "b", "c", "d"] {
         // Stack `d` hasn't applied the notification yet, so it gets a separate finding for taking
         // it over.
-        let row = if stack == "d" {
+        let state_line = if stack == "d" {
             "output.x".to_owned()
         } else {
             format!("module.m.{NOTIFICATION}")
@@ -656,7 +748,7 @@ fn conflict_in_a_shared_module_is_reported_once_for_all_its_stacks() {
               source = "../m"
             }}
             #- {stack}/terraform.tfstate
-            {row}
+            {state_line}
         "#};
     }
     let findings = checks::run(&Fixture::new(&text).snapshot(), &Default::default());
@@ -686,9 +778,10 @@ fn conflict_in_a_shared_module_is_reported_once_for_all_its_stacks() {
 }
 
 #[test]
-fn deleting_an_azure_setting_that_shares_the_id_of_a_parent_is_not_reported() {
+fn deleting_an_azure_setting_is_not_mistaken_for_deleting_its_parent() {
     let account = format!("{AZURE_GROUP}/providers/Microsoft.NetApp/netAppAccounts/n");
     let pool = format!("azurerm_netapp_pool.x .id={account}/capacityPools/p");
+    // The encryption setting has the same ID as the account, but doesn't contain the pool.
     for (deleted, expected) in [
         ("azurerm_netapp_account", "a destroys-parent destroys"),
         ("azurerm_netapp_account_encryption", ""),
@@ -702,7 +795,7 @@ fn deleting_an_azure_setting_that_shares_the_id_of_a_parent_is_not_reported() {
 }
 
 #[test]
-fn ignore_changes_is_advised_only_for_an_applied_list() {
+fn ignore_changes_is_advised_only_if_the_iam_binding_is_in_the_state() {
     let text = indoc! {r#"
         #- a/main.tf
         terraform {

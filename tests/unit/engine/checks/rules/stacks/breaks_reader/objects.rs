@@ -1,6 +1,10 @@
 //! Tests for `breaks-reader` when stack `a` destroys an object that stack `b` *reads* with a data
-//! source or *uses* by its ID in an argument. In the fixtures, `'` stands for `"`, and `ARN` for
-//! the ARN of the topic `sales`. An expected value of `""` means that there is no finding.
+//! source or *uses* by its ID in an argument. An object is destroyed if it's in the state of `a`
+//! but no longer in its configuration. An expected title of `""` means that there is no finding.
+//!
+//! In the fixtures, `'` stands for `"`, `ARN` for the ARN of the topic `sales`, and `#- path`
+//! starts a file. A state has one line per resource: its address, then attributes written as
+//! `arn=…` or `.NAME=…`. `aws_x` is a made-up type.
 
 mod data_tests;
 mod name_tests;
@@ -15,26 +19,29 @@ use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
 const ARN: &str = "arn:aws:sns:eu-west-1:111122223333:sales";
-const BY_NAME: &str = indoc! {"
+/// A data source that reads the topic `sales`.
+const LOOKUP_BY_NAME: &str = indoc! {"
     data 'aws_sns_topic' 't' {
       name = 'sales'
     }
 "};
 const BREAKS_READ: &str = "error: The next apply destroys a topic that stack `b` reads";
+/// Like [`BREAKS_READ`], but only a warning, because the data source may still find a topic.
 const MAY_BREAK_READ: &str = "warning: The next apply destroys a topic that stack `b` reads";
 const BREAKS_USE: &str = "warning: The next apply destroys a topic that stack `b` uses";
 
-/// Returns two stacks with the configurations `a` and `b`. The state of `a` contains the resource
-/// instance `row`, and the state of `b` shows that a data source has read it.
-fn stacks(row: &str, a: &str, b: &str) -> Fixture {
+/// Returns two stacks with the configurations `a` and `b`. The state of `a` contains `instance`.
+/// The state of `b` contains a data source that has read that object, and the resource
+/// `aws_x.user`.
+fn stacks(instance: &str, a: &str, b: &str) -> Fixture {
     let text = formatdoc! {"
         #- a/terraform.tfstate
-        {row}
+        {instance}
         #- a/main.tf
         locals {{}}
         {a}
         #- b/terraform.tfstate
-        data.{row}
+        data.{instance}
         aws_x.user untaggable
         #- b/main.tf
         {b}
@@ -53,9 +60,9 @@ fn titles<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> String {
 }
 
 /// Returns the [`titles`] of the findings for [`stacks`].
-fn findings_for(row: &str, a: &str, b: &str) -> String {
+fn findings_for(instance: &str, a: &str, b: &str) -> String {
     titles(&checks::run(
-        &stacks(row, a, b).snapshot(),
+        &stacks(instance, a, b).snapshot(),
         &Default::default(),
     ))
 }
@@ -68,7 +75,9 @@ fn topic_findings(a: &str, b: &str) -> String {
 #[test]
 fn destroying_a_topic_is_reported_unless_one_with_the_same_name_replaces_it() {
     for (a, expected) in [
+        // The topic is deleted.
         ("", BREAKS_READ),
+        // Its replacement has another region, name or type, so the data source can't find it.
         (
             indoc! {"
                 resource 'aws_sns_topic' 't' {
@@ -89,19 +98,23 @@ fn destroying_a_topic_is_reported_unless_one_with_the_same_name_replaces_it() {
             "resource 'aws_sqs_queue' 'new' { name = 'sales' }",
             BREAKS_READ,
         ),
+        // A topic called `sales` still exists after the apply.
         ("resource 'aws_sns_topic' 't' { name = 'sales' }", ""),
         ("resource 'aws_sns_topic' 'new' { name = 'sales' }", ""),
+        // An unknown name, or a module that isn't installed, may turn out to be `sales`.
         (
             "resource 'aws_sns_topic' 'new' { name = random_pet.p.id }",
             MAY_BREAK_READ,
         ),
         ("module 'new' { source = 'org/topic/aws' }", MAY_BREAK_READ),
+        // The module doesn't matter once another block certainly creates `sales`.
         (
             indoc! {"
                 module 'new' { source = 'org/topic/aws' }
                 resource 'aws_sns_topic' 'new' { name = 'sales' }"},
             "",
         ),
+        // The topic leaves the state without being destroyed.
         (
             indoc! {"
                 removed {
@@ -111,13 +124,13 @@ fn destroying_a_topic_is_reported_unless_one_with_the_same_name_replaces_it() {
             "",
         ),
     ] {
-        assert_eq!(topic_findings(a, BY_NAME), expected, "{a}");
+        assert_eq!(topic_findings(a, LOOKUP_BY_NAME), expected, "{a}");
     }
 }
 
 #[test]
 fn new_unreadable_module_lowers_the_error_to_a_warning_that_names_it() {
-    let row = "aws_sns_topic.t arn=ARN";
+    let instance = "aws_sns_topic.t arn=ARN";
     let remote = "module 'dns' { source = 'org/dns/aws' }";
     let nested = formatdoc! {"
         module 'net' {{ source = './net' }}
@@ -131,25 +144,33 @@ fn new_unreadable_module_lowers_the_error_to_a_warning_that_names_it() {
             "`module.dns` couldn't be read",
         ),
     ] {
-        let findings = checks::run(&stacks(row, a, BY_NAME).snapshot(), &Default::default());
+        let findings = checks::run(
+            &stacks(instance, a, LOOKUP_BY_NAME).snapshot(),
+            &Default::default(),
+        );
         assert_eq!(titles(&findings), MAY_BREAK_READ, "{a}");
         assert!(format!("{findings:?}").contains(expected), "{findings:?}");
     }
     // A module that has been applied and contains no topics isn't expected to create one.
     let applied = "aws_sns_topic.t arn=ARN\nmodule.dns.aws_x.y untaggable";
-    assert_eq!(findings_for(applied, remote, BY_NAME), BREAKS_READ);
+    assert_eq!(findings_for(applied, remote, LOOKUP_BY_NAME), BREAKS_READ);
 }
 
 #[test]
 fn data_source_is_reported_only_if_it_still_looks_up_the_destroyed_object() {
     for (body, expected) in [
+        // These look up the destroyed topic by its ARN or name.
         ("arn = 'ARN'", BREAKS_READ),
         ("name = null\narn = 'ARN'", BREAKS_READ),
         ("name = lower('SALES')\nregion = 'eu-west-1'", BREAKS_READ),
+        // These look up a different topic.
         ("name = 'sales'\nregion = 'eu-north-1'", ""),
         ("name = 'orders'", ""),
+        // The unknown name may still be `sales`.
         ("name = random_pet.p.id", MAY_BREAK_READ),
+        // The data source is disabled.
         ("name = 'sales'\ncount = 0", ""),
+        // The data source now searches by criteria that its state doesn't record.
         ("name = 'sales'\nfilter {}", ""),
         ("tags = { Name = 'sales' }", ""),
     ] {
@@ -159,16 +180,21 @@ fn data_source_is_reported_only_if_it_still_looks_up_the_destroyed_object() {
             }}"};
         assert_eq!(topic_findings("", &b), expected, "{body}");
     }
+    // Deleting the data source, or adding an ignore comment to it, also ends the dependency.
     assert_eq!(topic_findings("", "locals {}"), "");
-    let ignored = format!("# {}\n{BY_NAME}", gantrycd_identity::comment::IGNORE_TRUE);
+    let ignored = format!(
+        "# {}\n{LOOKUP_BY_NAME}",
+        gantrycd_identity::comment::IGNORE_TRUE
+    );
     assert_eq!(topic_findings("", &ignored), "");
 }
 
 #[test]
 fn recreated_security_group_breaks_lookups_by_id_but_not_by_name() {
-    let row =
+    let instance =
         "aws_security_group.g arn=arn:aws:ec2:eu-west-1:111122223333:security-group/sg-1 .name=web";
     let successor = "resource 'aws_security_group' 'new' { name = 'web' }";
+    // The successor has the same name as the old group, but AWS assigns it a new ID.
     for (a, argument, breaks) in [
         ("", "name = 'web'", true),
         ("", "name = 'db'", false),
@@ -176,7 +202,7 @@ fn recreated_security_group_breaks_lookups_by_id_but_not_by_name() {
         (successor, "id = 'sg-1'", true),
     ] {
         let b = format!("data 'aws_security_group' 'g' {{ {argument} }}");
-        assert_eq!(!findings_for(row, a, &b).is_empty(), breaks, "{a} {b}");
+        assert_eq!(!findings_for(instance, a, &b).is_empty(), breaks, "{a} {b}");
     }
 }
 
@@ -209,9 +235,13 @@ fn destroying_an_object_is_reported_if_an_argument_depends_on_its_arn() {
                 }"},
             BREAKS_USE,
         ),
+        // This is the ARN of the topic `sales-2`.
         ("target = 'ARN-2'", ""),
+        // The variable defaults to the ARN.
         ("target = var.topic", BREAKS_USE),
+        // The resource is disabled.
         ("target = 'ARN'\ncount = 0", ""),
+        // Descriptions and tags only mention the topic, and keep working without it.
         ("description = 'ARN'", ""),
         ("tags = { Topic = 'ARN' }", ""),
         (
@@ -221,11 +251,13 @@ fn destroying_an_object_is_reported_if_an_argument_depends_on_its_arn() {
                 }"},
             "",
         ),
+        // An ARN in a JSON document is a dependency, unless the policy denies access to it.
         ("policy = jsonencode({ Target = 'ARN' })", BREAKS_USE),
         (
             "policy = jsonencode({ Effect = 'Deny', Resource = 'ARN' })",
             "",
         ),
+        // The dynamic block produces no blocks.
         (
             indoc! {"
                 dynamic 'notify' {
@@ -247,13 +279,14 @@ fn destroying_an_object_is_reported_if_an_argument_depends_on_its_arn() {
         assert_eq!(topic_findings("", &b), expected, "{body}");
     }
     // A topic in another realm (an emulator, for instance) is a different object.
-    let user = "resource 'aws_x' 'user' { target = 'ARN' }";
+    let consumer = "resource 'aws_x' 'user' { target = 'ARN' }";
     assert_eq!(
-        findings_for("aws_sns_topic.t arn=ARN realm=dev", "", user),
+        findings_for("aws_sns_topic.t arn=ARN realm=dev", "", consumer),
         ""
     );
 }
 
+/// Each expression is evaluated, whether or not the ARN appears literally anywhere in the file.
 #[test]
 fn computed_arn_is_detected_whether_or_not_a_comment_spells_it_out() {
     const START: &str = "arn:aws:sns:eu-west-1:111122223333";
@@ -275,10 +308,12 @@ fn computed_arn_is_detected_whether_or_not_a_comment_spells_it_out() {
             BREAKS_USE,
         ),
         ("yamldecode(file('topics.yaml')).sales", BREAKS_USE),
+        // The first ARN belongs to another topic, and the second is unknown.
         ("'START:${local.topic}-2'", ""),
         ("'START:${random_pet.p.id}'", ""),
     ] {
         for comment in ["", "# 'arn:sales' 'ARN'"] {
+            // Other cases leave `local.start` empty, so that it doesn't put an ARN in the file.
             let start = if value.contains("local.start") {
                 START
             } else {
@@ -330,24 +365,33 @@ fn consumers_of_google_and_azure_objects_are_reported() {
             "/subscriptions/00000000-1111-2222-3333-444444444444/resourceGroups/sales",
         ),
     ] {
-        let row = format!("{resource_type}.t .id={id}");
-        let reader = BY_NAME.replace("aws_sns_topic", resource_type);
-        assert!(findings_for(&row, "", &reader).starts_with("error"), "{id}");
+        let instance = format!("{resource_type}.t .id={id}");
+        // Destroying the object is an error for a data source, unless a successor takes its name.
+        let reader = LOOKUP_BY_NAME.replace("aws_sns_topic", resource_type);
+        assert!(
+            findings_for(&instance, "", &reader).starts_with("error"),
+            "{id}"
+        );
         let successor = format!("resource '{resource_type}' 'new' {{ name = 'sales' }}");
-        assert_eq!(findings_for(&row, &successor, &reader), "");
-        let user = format!("resource 'aws_x' 'user' {{ target = '{id}' }}");
-        assert!(findings_for(&row, "", &user).starts_with("warning"), "{id}");
+        assert_eq!(findings_for(&instance, &successor, &reader), "");
+        // For a resource that refers to it by ID, it's a warning.
+        let consumer = format!("resource 'aws_x' 'user' {{ target = '{id}' }}");
+        assert!(
+            findings_for(&instance, "", &consumer).starts_with("warning"),
+            "{id}"
+        );
     }
 }
 
 #[test]
 fn an_edit_in_either_stack_updates_the_finding() {
-    let fixture = stacks("aws_sns_topic.t arn=ARN", "", BY_NAME);
+    let fixture = stacks("aws_sns_topic.t arn=ARN", "", LOOKUP_BY_NAME);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
+    // The edits accumulate. At first, `a` destroys the topic and `b` reads it.
     for (path, text, expected) in [
         ("b/main.tf", "locals {}", ""),
-        ("b/main.tf", BY_NAME, BREAKS_READ),
+        ("b/main.tf", LOOKUP_BY_NAME, BREAKS_READ),
         (
             "a/main.tf",
             "resource 'aws_sns_topic' 'new' { name = a.b.c }",

@@ -1,6 +1,10 @@
 //! Tests for `breaks-reader` with data sources that search for objects by their tags or attributes.
-//! Stack `a` owns the objects and stack `b` looks them up. A *row* is a resource instance in the
-//! state, written as one line.
+//! Stack `a` owns the objects and stack `b` looks them up.
+//!
+//! In the fixtures, `#- path` starts a file, and `^^^` marks an expected finding with part of its
+//! message. A state has one line per resource: its address, then `arn=…` or `.NAME=…` for an
+//! attribute, `tag:KEY=…` for a tag, `all-tag:KEY=…` for one of the provider's default tags, and
+//! `filter:NAME=…` for a filter that a data source was applied with.
 
 use std::fs;
 
@@ -11,7 +15,7 @@ use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
-const EC2: &str = "arn:aws:ec2:eu-west-1:111122223333";
+const ARN_PREFIX: &str = "arn:aws:ec2:eu-west-1:111122223333";
 const VPC: &str = "vpc-0123456789abcdef0";
 
 fn findings(text: &str) -> Vec<Finding> {
@@ -22,11 +26,12 @@ fn titles(text: &str) -> Vec<String> {
     findings(text).into_iter().map(|it| it.text.title).collect()
 }
 
-/// Returns the state row for a VPC. `tags` are further words of the row, such as `tag:Name=main`.
-fn vpc_row(address: &str, id: &str, tags: &str) -> String {
-    format!("{address} arn={EC2}:vpc/{id} .id={id} .cidr_block=10.0.0.0/16 {tags}\n")
+/// Returns the state line of a VPC, ending in `tags`, such as `tag:Name=main`.
+fn vpc_state(address: &str, id: &str, tags: &str) -> String {
+    format!("{address} arn={ARN_PREFIX}:vpc/{id} .id={id} .cidr_block=10.0.0.0/16 {tags}\n")
 }
 
+/// Returns a resource block for a VPC. The one in the state is called `x`.
 fn vpc(name: &str, body: &str) -> String {
     formatdoc! {r#"
         resource "aws_vpc" "{name}" {{
@@ -45,16 +50,16 @@ const FILTER: &str = indoc! {r#"
 const NOT_FOUND: &str = "After the next apply, stack `b` can't find this VPC";
 const DESTROYS: &str = "The next apply destroys a VPC that stack `b` reads";
 
-/// Returns stack `a`, which has applied a VPC tagged `Name = "main"`, and stack `b`, which has
-/// found it. `owner` is the new configuration of `a`, `search` is the body of the data source, and
-/// `recorded_search` adds filters to that data source's row in the state.
+/// Returns stack `a`, which has applied a VPC tagged `Name = "main"` and, by default, `Env =
+/// "prod"`, and stack `b`, which has found it. `owner` is the new configuration of `a`, `search` is
+/// the body of the data source, and `recorded_search` adds filters to its state line.
 fn vpc_stacks(owner: &str, search: &str, recorded_search: &str) -> String {
-    let data_row = vpc_row(
+    let data_state = vpc_state(
         "data.aws_vpc.x",
         VPC,
         &format!("tag:Name=main tag:Env=prod {recorded_search}"),
     );
-    let resource_row = vpc_row("aws_vpc.x", VPC, "tag:Name=main all-tag:Env=prod");
+    let resource_state = vpc_state("aws_vpc.x", VPC, "tag:Name=main all-tag:Env=prod");
     formatdoc! {r#"
         #- b/main.tf
         variable "unset" {{}}
@@ -62,12 +67,12 @@ fn vpc_stacks(owner: &str, search: &str, recorded_search: &str) -> String {
           {search}
         }}
         #- b/terraform.tfstate
-        {data_row}
+        {data_state}
         #- a/main.tf
         variable "unset" {{}}
         {owner}
         #- a/terraform.tfstate
-        {resource_row}"#}
+        {resource_state}"#}
 }
 
 #[test]
@@ -91,10 +96,12 @@ fn lookup_is_reported_if_its_object_is_destroyed_or_retagged() {
     "#};
     // Each case is the three arguments of `vpc_stacks`, and the expected title.
     for (owner, search, recorded, title) in [
+        // The VPC is deleted, and no new one has its tag.
         (String::new(), TAGGED_MAIN, "", DESTROYS),
         (String::new(), FILTER, "filter:tag:Name=main", DESTROYS),
         (String::new(), r#"tags = { Name = "ma*" }"#, "", DESTROYS),
         (vpc("new", TAGGED_CORE), TAGGED_MAIN, "", DESTROYS),
+        // The VPC remains, but its tag is changed or removed.
         (
             vpc("x", TAGGED_CORE),
             FILTER,
@@ -108,24 +115,28 @@ fn lookup_is_reported_if_its_object_is_destroyed_or_retagged() {
             "",
             NOT_FOUND,
         ),
+        // The state shows which value the unknown variable had.
         (
             vpc("x", TAGGED_CORE),
             "tags = { Name = var.unset }",
             "",
             NOT_FOUND,
         ),
+        // The lookup relies on a default tag, which the provider changes.
         (
             vpc("x", TAGGED_MAIN) + provider,
             r#"tags = { Env = "prod" }"#,
             "",
             NOT_FOUND,
         ),
+        // Changing the CIDR block forces replacement.
         (
             vpc("x", &format!("{TAGGED_MAIN}\ncidr_block = \"10.1.0.0/16\"")),
             r#"cidr_block = "10.0.0.0/16""#,
             "",
             DESTROYS,
         ),
+        // Only changes to an unrelated tag are ignored.
         (
             vpc(
                 "x",
@@ -167,12 +178,15 @@ fn lookup_that_may_still_find_an_object_is_not_reported() {
         }"};
     let unknown_count = vpc("new", &format!("count = var.unset\n{TAGGED_MAIN}"));
     for owner in [
+        // The VPC keeps its tag.
         vpc("x", TAGGED_MAIN),
         vpc("x", r#"tags = { Name = "main", Team = "net" }"#),
+        // The tag's new value is unknown, or comes from a default that may be overridden.
         vpc("x", "tags = { Name = var.unset }"),
         vpc("x", "tags = var.unset"),
         vpc("x", r#"tags = merge({ Name = "core" }, var.unset)"#),
         vpc("x", "tags = { Name = var.name }") + r#"variable "name" { default = "core" }"#,
+        // The provider now supplies the tag.
         vpc("x", "")
             + indoc! {r#"
                 provider "aws" {
@@ -180,14 +194,17 @@ fn lookup_that_may_still_find_an_object_is_not_reported() {
                     tags = { Name = "main" }
                   }
                 }"#},
+        // The edit to the tag is never applied.
         ignoring("[tags]"),
         ignoring(r#"[tags["Name"]]"#),
         ignoring("all"),
+        // A new VPC has the tag, or may have it.
         vpc("new", TAGGED_MAIN),
         vpc("x", TAGGED_CORE) + &vpc("new", TAGGED_MAIN),
         vpc("new", "tags = { Name = var.unset }"),
         unknown_count,
         r#"module "vpc" { source = "acme/vpc/aws" }"#.to_owned(),
+        // The VPC leaves the state without being destroyed.
         removed.to_owned(),
     ] {
         assert_eq!(
@@ -199,14 +216,17 @@ fn lookup_that_may_still_find_an_object_is_not_reported() {
     // The default tag may come from a generated provider block that we can't see.
     let by_default_tag = vpc_stacks(&vpc("x", TAGGED_MAIN), r#"tags = { Env = "prod" }"#, "");
     assert_eq!(titles(&by_default_tag), [""; 0]);
+    // A wildcard can't be compared with the old tag, whose value isn't kept.
     let by_pattern = vpc_stacks(&vpc("x", TAGGED_CORE), r#"tags = { Name = "ma*" }"#, "");
     assert_eq!(titles(&by_pattern), [""; 0]);
 }
 
 #[test]
-fn lookup_that_was_edited_since_the_last_apply_is_not_reported() {
+fn lookup_that_no_longer_depends_on_the_destroyed_vpc_is_not_reported() {
     let other_filter = FILTER.replace("main", "other");
+    // Each case is the body of the data source, and the filter that it was last applied with.
     for (search, recorded) in [
+        // The criteria differ from those in the state, so the recorded result no longer applies.
         (r#"tags = { Name = "other" }"#, ""),
         (r#"tags = { Role = "main" }"#, ""),
         (r#"tags = { Env = "prod" }"#, "filter:tag:Name=main"),
@@ -214,6 +234,7 @@ fn lookup_that_was_edited_since_the_last_apply_is_not_reported() {
         (&other_filter, ""),
         (r#"id = "vpc-0000000000000000f""#, ""),
         ("default = true", ""),
+        // The lookup is disabled, falls back to an older match, or has an ignore comment.
         (&format!("{TAGGED_MAIN}\ncount = 0"), ""),
         (&format!("{TAGGED_MAIN}\nmost_recent = true"), ""),
         (
@@ -231,13 +252,14 @@ fn lookup_that_was_edited_since_the_last_apply_is_not_reported() {
 
 #[test]
 fn matching_vpc_in_a_third_stack_satisfies_the_lookup_only_in_the_same_account() {
-    let kept = vpc_row("aws_vpc.y", "vpc-0000000000000000f", "tag:Name=main");
+    let kept = vpc_state("aws_vpc.y", "vpc-0000000000000000f", "tag:Name=main");
     let provider = indoc! {r#"
         provider "aws" {
           region = "eu-west-1"
           allowed_account_ids = ["111122223333"]
         }"#};
     let new = vpc("y", TAGGED_MAIN);
+    // Stack `c` has a matching VPC in its state, or is about to create one.
     for other in [
         format!("#- c/terraform.tfstate\n{kept}"),
         formatdoc! {r#"
@@ -264,8 +286,8 @@ fn matching_vpc_in_a_third_stack_satisfies_the_lookup_only_in_the_same_account()
 
 #[test]
 fn lookup_and_reference_by_id_to_one_object_share_a_finding() {
-    let user = format!("#- c/terraform.tfstate\naws_flow_log.f .vpc_id={VPC}\n");
-    let found = findings(&(vpc_stacks("", TAGGED_MAIN, "") + &user));
+    let flow_log = format!("#- c/terraform.tfstate\naws_flow_log.f .vpc_id={VPC}\n");
+    let found = findings(&(vpc_stacks("", TAGGED_MAIN, "") + &flow_log));
     let [finding] = &found[..] else {
         panic!("{found:?}")
     };
@@ -283,18 +305,21 @@ const SUBNETS: [&str; 3] = [
     "subnet-0000000000000000c",
 ];
 
-fn subnet_row(index: usize, tier: &str) -> String {
+/// Returns the state line of the subnet `SUBNETS[index]`, tagged with `tier`.
+fn subnet_state(index: usize, tier: &str) -> String {
     let id = SUBNETS[index];
-    format!("aws_subnet.x[{index}] arn={EC2}:subnet/{id} .id={id} .vpc_id={VPC} tag:Tier={tier}\n")
+    format!(
+        "aws_subnet.x[{index}] arn={ARN_PREFIX}:subnet/{id} .id={id} .vpc_id={VPC} tag:Tier={tier}\n"
+    )
 }
 
 /// Returns stack `a`, which has applied three subnets, and stack `b`, which has listed the first
 /// two by their tag `Tier = "app"`. `third` is the tier of the third subnet in the state, and
 /// `tiers` is the list of tiers that `a` now configures.
 fn subnet_stacks(tiers: &str, third: &str) -> String {
-    let first_row = subnet_row(0, "app");
-    let second_row = subnet_row(1, "app");
-    let third_row = subnet_row(2, third);
+    let first_state = subnet_state(0, "app");
+    let second_state = subnet_state(1, "app");
+    let third_state = subnet_state(2, third);
     let first_id = SUBNETS[0];
     let second_id = SUBNETS[1];
     formatdoc! {r#"
@@ -305,7 +330,7 @@ fn subnet_stacks(tiers: &str, third: &str) -> String {
           tags  = {{ Tier = local.tiers[count.index] }}
         }}
         #- a/terraform.tfstate
-        {first_row}{second_row}{third_row}
+        {first_state}{second_state}{third_state}
         #- b/terraform.tfstate
         data.aws_subnets.x .id=eu-west-1 .ids[]={first_id},{second_id} tag:Tier=app filter:vpc-id={VPC}
         #- b/main.tf
@@ -325,24 +350,28 @@ const EMPTIES: &str = "The next apply empties a list that stack `b` reads";
 #[test]
 fn subnet_list_lookup_is_reported_once_and_only_if_it_becomes_empty() {
     for (tiers, third, is_emptied) in [
+        // No subnet is left in the tier `app`.
         (r#"["web", "web", "db"]"#, "db", true),
         (r#"["web"]"#, "db", true),
         ("[]", "db", true),
+        // At least one of the two subnets stays in the tier.
         (r#"["app", "app", "db"]"#, "db", false),
         (r#"["web", "app", "db"]"#, "db", false),
         (r#"["app"]"#, "db", false),
+        // Another subnet joins the tier.
         (r#"["web", "web", "app"]"#, "db", false),
         (r#"["web", "web", "db", "app"]"#, "db", false),
         // `b` was last applied before the third subnet was created.
         (r#"["web", "web", "app"]"#, "app", false),
     ] {
-        let expected = &[EMPTIES][..usize::from(is_emptied)];
+        let expected: &[_] = if is_emptied { &[EMPTIES] } else { &[] };
         assert_eq!(
             titles(&subnet_stacks(tiers, third)),
             expected,
             "{tiers} {third}"
         );
     }
+    // The third subnet doesn't keep the list from becoming empty if it fails the `vpc-id` filter.
     let in_other_vpc = subnet_stacks(r#"["web", "web", "app"]"#, "app").replace(
         &format!("{} .vpc_id={VPC}", SUBNETS[2]),
         &format!("{} .vpc_id=vpc-0000000000000000f", SUBNETS[2]),
@@ -353,6 +382,7 @@ fn subnet_list_lookup_is_reported_once_and_only_if_it_becomes_empty() {
 #[test]
 fn lookup_in_an_uninstalled_module_is_taken_from_the_state() {
     let text = subnet_stacks(r#"["web", "web", "db"]"#, "db");
+    // Cut off the configuration of `b`, and move its data source into a module in the state.
     let (text, _) = text.split_once(r#"variable "vpc""#).unwrap();
     let text = text.replace("data.aws_subnets", "module.m.data.aws_subnets");
     let found = findings(&format!(
@@ -362,6 +392,7 @@ fn lookup_in_an_uninstalled_module_is_taken_from_the_state() {
         found[0].message().contains("`module.m` is not installed"),
         "{found:?}"
     );
+    // Without the module call, the data source is deleted.
     assert_eq!(titles(&format!("{text}locals {{}}\n")), [""; 0]);
 }
 
@@ -372,6 +403,7 @@ fn list_lookup_depends_on_each_object_that_it_found() {
     let owners = Vec::from_iter(owners);
     let addresses = Vec::from_iter(owners.iter().map(|it| snapshot.address(*it).to_string()));
     assert_eq!(addresses, ["aws_subnet.x[0]", "aws_subnet.x[1]"]);
+    // The same dependency is found when starting from the first subnet.
     assert_eq!(snapshot.dependencies_on(owners[0]).len(), 1);
 }
 
@@ -379,8 +411,8 @@ fn list_lookup_depends_on_each_object_that_it_found() {
 /// isn't installed. The arguments are the plan's `actions`, `after` and `after_unknown`.
 fn titles_with_plan(actions: &[&str], after: Value, unknown: Value) -> Vec<String> {
     let tags = json!({ "Name": "main" });
-    let before =
-        json!({ "id": VPC, "arn": format!("{EC2}:vpc/{VPC}"), "tags": tags, "tags_all": tags });
+    let arn = format!("{ARN_PREFIX}:vpc/{VPC}");
+    let before = json!({ "id": VPC, "arn": arn, "tags": tags, "tags_all": tags });
     let resource = json!({
         "address": "module.m.aws_vpc.x", "mode": "managed", "type": "aws_vpc", "name": "x",
         "provider_name": "registry.terraform.io/hashicorp/aws", "values": before,
@@ -405,6 +437,7 @@ fn tags_in_a_saved_plan_decide_whether_the_lookup_breaks() {
     let (update, replace) = (&["update"][..], &["delete", "create"][..]);
     let new_id = json!({ "id": true, "arn": true });
     for (actions, after, unknown, expected) in [
+        // The tag is changed or removed.
         (update, tagged("core"), json!({}), &[NOT_FOUND][..]),
         (
             update,
@@ -412,6 +445,7 @@ fn tags_in_a_saved_plan_decide_whether_the_lookup_breaks() {
             json!({ "tags_all": true }),
             &[NOT_FOUND],
         ),
+        // The tag is unchanged, or won't be known until the apply.
         (update, tagged("main"), json!({}), &[]),
         (
             update,
@@ -419,6 +453,7 @@ fn tags_in_a_saved_plan_decide_whether_the_lookup_breaks() {
             json!({ "tags": { "Name": true }, "tags_all": true }),
             &[],
         ),
+        // A replacement satisfies the lookup only if it has the same tag.
         (replace, tagged("main"), new_id.clone(), &[]),
         (replace, tagged("core"), new_id.clone(), &[DESTROYS]),
         (&["delete"], Value::Null, json!({}), &[DESTROYS]),
@@ -440,11 +475,14 @@ fn finding_is_updated_when_the_tag_its_source_file_or_the_state_changes() {
     let settings = Default::default();
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
     let state = fs::read_to_string(fixture.path("b/terraform.tfstate")).unwrap();
+    // The edits accumulate.
     for (file, text, is_reported) in [
         ("a/main.tf", &*vpc("x", TAGGED_CORE), true),
+        // Nothing reads this file until the next step.
         ("a/name.txt", "main", true),
         ("a/main.tf", &from_file, false),
         ("a/name.txt", "another", true),
+        // With an empty state, `b` has never found the VPC.
         ("b/terraform.tfstate", r#"{"version": 4}"#, false),
         ("b/terraform.tfstate", &state, true),
         ("a/main.tf", &vpc("x", TAGGED_MAIN), false),

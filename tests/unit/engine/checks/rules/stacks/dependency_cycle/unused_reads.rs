@@ -1,5 +1,6 @@
-//! Tests that the advice for a dependency cycle points out an unused `terraform_remote_state`
-//! block.
+//! Tests the help text for a dependency cycle in which stacks `a` and `b` read each other's state.
+//! If nothing in `b` refers to its `terraform_remote_state` block, deleting that block is the
+//! easiest fix, so every finding should suggest it. In a fixture, `#- path` starts a file.
 
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
@@ -23,36 +24,43 @@ fn stack(name: &str, other: &str, rest: &str) -> String {
 
 #[test]
 fn each_finding_of_a_cycle_names_the_unused_block() {
-    let first = stack(
+    let stack_a = stack(
         "a",
         "b",
         r#"output "b" { value = data.terraform_remote_state.b.outputs.id }"#,
     );
     // With a second block that reads `a`, deleting the unused one wouldn't break the cycle.
-    let second = indoc! {r#"
+    let second_reader = indoc! {r#"
         data "terraform_remote_state" "c" {
           backend = "local"
           config = { path = "../a/terraform.tfstate" }
         }
         output "c" { value = data.terraform_remote_state.c.outputs.id }"#};
     // Each case is the rest of stack `b`, and whether the help suggests deleting its block for `a`.
-    for (rest, is_unused) in [
+    for (rest, suggests_deletion) in [
+        // Nothing refers to the block, or only a comment does.
         ("", true),
         ("# data.terraform_remote_state.a", true),
+        // An expression or `depends_on` refers to it.
         ("locals { a = data.terraform_remote_state.a }", false),
         (
             r#"resource "terraform_data" "x" { depends_on = [data.terraform_remote_state.a] }"#,
             false,
         ),
-        (second, false),
+        (second_reader, false),
     ] {
-        let snapshot = Fixture::new(&(first.clone() + &stack("b", "a", rest))).snapshot();
+        let snapshot = Fixture::new(&(stack_a.clone() + &stack("b", "a", rest))).snapshot();
         let findings = gantrycd_checks::run(&snapshot, &Default::default());
+        // Both stacks report the cycle.
         assert!(findings.len() >= 2, "{rest}");
         for finding in findings {
             let help = "delete `data.terraform_remote_state.a` from stack `b`, \
                         because nothing refers to it";
-            assert_eq!(finding.message().contains(help), is_unused, "{rest}");
+            assert_eq!(
+                finding.message().contains(help),
+                suggests_deletion,
+                "{rest}"
+            );
         }
     }
 }

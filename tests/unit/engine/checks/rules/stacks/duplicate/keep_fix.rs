@@ -1,6 +1,10 @@
 //! Tests where the finding appears when stack `a` deletes the block for a bucket that another stack
-//! also manages, and the "Keep the object" fixes that prevent its destruction. In the fixtures, `'`
-//! stands for `"`.
+//! also manages, and the "Keep the object" fixes that prevent its destruction.
+//!
+//! `with_owner` builds stack `a` from its configuration and state, next to a stack `owner` that
+//! manages the bucket `shop`. `BUCKET` is that bucket in the state of `a`, `bucket` returns its
+//! block `aws_s3_bucket.b`, and `REMOVED` is a `removed` block for it. In the fixtures, `'` stands
+//! for `"`, `#- path` starts a file, and `$0` marks a position.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
@@ -8,18 +12,19 @@ use gantrycd_checks as checks;
 use gantrycd_support::fixture::{Fixture, check_action};
 use indoc::formatdoc;
 
-use super::{BACKEND, BUCKET, REMOVED, bucket, consequences, resource, workspace};
+use super::{BACKEND, BUCKET, REMOVED, bucket, finding_titles, resource, with_owner};
 
-/// Opens `a/storage.tf` with each of `texts` in turn, with the resource instance `row` in the
-/// stack's state. Returns the last text with `$0` at the finding, and that text after the fix, or
-/// `None` if the file has no finding.
-fn after_edits(row: &str, texts: &[&str]) -> Option<(String, String)> {
+/// Opens `a/storage.tf` with each of `texts` in turn, with `instance` in the stack's state. Returns
+/// two versions of the last text: one with `$0` at the finding, and one with its fix applied.
+/// Returns `None` if the file has no finding.
+fn after_edits(instance: &str, texts: &[&str]) -> Option<(String, String)> {
+    // The module in `a/m` declares the bucket too, for a test that calls it.
     let files = format!(
         "{BACKEND}#- a/m/main.tf\n{}#- a/storage.tf\n{}",
         bucket(""),
         texts[0]
     );
-    let fixture = Fixture::new(&workspace(&files, row));
+    let fixture = Fixture::new(&with_owner(&files, instance));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let path = fixture.path("a/storage.tf");
     for text in texts {
@@ -46,14 +51,20 @@ fn the_finding_and_its_fix_stay_where_the_block_was() {
         "variable 'a' {}\n\n",
         "resource 'aws_vpc' 'v' {}\n",
     );
-    let whole = format!("{above}{block}\n{below}");
+    let original = format!("{above}{block}\n{below}");
     let deleted = format!("{above}{below}");
+    // A later edit shifts the text. The `ä` catches any confusion of bytes and characters.
     let commented = format!("# ä\n{deleted}");
-    for texts in [&[&*whole, &deleted, &commented][..], &[&whole, &commented]] {
+    // The block is deleted and the comment added in two edits, or in one.
+    for texts in [
+        &[&*original, &deleted, &commented][..],
+        &[&original, &commented],
+    ] {
         let (marked, fixed) = after_edits(BUCKET, texts).unwrap();
         assert_eq!(marked, format!("# ä\n{above}$0{below}"));
         assert_eq!(fixed, format!("# ä\n{above}{REMOVED}\n{below}"));
     }
+    // The block was the file's only content.
     assert_eq!(
         after_edits(BUCKET, &[&block, ""]),
         Some(("$0".into(), REMOVED.into()))
@@ -61,7 +72,7 @@ fn the_finding_and_its_fix_stay_where_the_block_was() {
     assert_eq!(
         after_edits(BUCKET, &[&deleted, &commented]),
         None,
-        "it never had the block"
+        "a file that never had the block must not get the finding"
     );
 }
 
@@ -78,6 +89,7 @@ fn finding_for_a_module_resource_appears_where_the_deleted_call_was() {
 
 #[test]
 fn fix_adds_a_moved_block_if_the_object_has_a_new_address() {
+    // The resource is renamed, or switches to `for_each`.
     for (block, to) in [
         (
             resource("aws_s3_bucket.new", "bucket = 'shop'"),
@@ -96,12 +108,13 @@ fn fix_adds_a_moved_block_if_the_object_has_a_new_address() {
             }}
         "};
         check_action(
-            &workspace(&format!("$0{block}"), BUCKET),
+            &with_owner(&format!("$0{block}"), BUCKET),
             "Keep the object",
             &fixed.replace('\'', "\""),
         );
+        // After the fix, the bucket is still a duplicate, but is no longer destroyed.
         assert_eq!(
-            consequences(&fixed, BUCKET),
+            finding_titles(&fixed, BUCKET),
             "error: This bucket is also managed by stack `owner`"
         );
     }
@@ -109,7 +122,7 @@ fn fix_adds_a_moved_block_if_the_object_has_a_new_address() {
     let other = resource("aws_s3_bucket.new", "bucket = 'other'");
     let fixed = format!("{other}\n{REMOVED}").replace('\'', "\"");
     check_action(
-        &workspace(&format!("$0{other}"), BUCKET),
+        &with_owner(&format!("$0{other}"), BUCKET),
         "Keep the object",
         &fixed,
     );

@@ -1,12 +1,16 @@
 //! Tests the quick fix "Replace with a data source, and keep it in STACK", which resolves a
-//! duplicate by leaving the object to the other stack. `workspace` builds stack `a` from its
-//! configuration and state, next to a stack `owner` that manages the same bucket. In the fixtures,
-//! `'` stands for `"` and `$0` is the cursor.
+//! duplicate by leaving the object to the other stack.
+//!
+//! `with_owner` builds stack `a` from its configuration and state, next to a stack `owner` that
+//! manages the bucket `shop`. `BUCKET` is that bucket in the state of `a`, and `VPC` is an
+//! unrelated resource. `bucket` returns the block `aws_s3_bucket.b`, and `REMOVED` is a `removed`
+//! block for it. In the fixtures, `'` stands for `"`, `#- path` starts a file, and `$0` is the
+//! cursor.
 
 use gantrycd_support::fixture::{Fixture, actions, check_action, run_check};
 use indoc::{formatdoc, indoc};
 
-use super::{BACKEND, BUCKET, REMOVED, VPC, bucket, consequences, resource, workspace};
+use super::{BACKEND, BUCKET, REMOVED, VPC, bucket, finding_titles, resource, with_owner};
 
 #[test]
 fn fix_adds_a_removed_block_if_the_remote_state_may_contain_the_object() {
@@ -17,9 +21,10 @@ fn fix_adds_a_removed_block_if_the_remote_state_may_contain_the_object() {
         }}
 
         {REMOVED}"#};
-    for rows in ["", VPC] {
+    // Neither state lists the bucket, but the stack may have been applied since it was fetched.
+    for state in ["", VPC] {
         check_action(
-            &workspace(&before, rows),
+            &with_owner(&before, state),
             "Replace with a data source",
             &after,
         );
@@ -36,7 +41,7 @@ fn import_is_reported_as_a_takeover_and_the_fix_deletes_it() {
 
     "};
     let main = format!("{import}$0{}", bucket("bucket = 'shop'"));
-    assert!(consequences(&main, VPC).starts_with("error: The next apply takes over"));
+    assert!(finding_titles(&main, VPC).starts_with("error: The next apply takes over"));
     let after = indoc! {r#"
         data "aws_s3_bucket" "b" {
           bucket = "shop"
@@ -50,7 +55,7 @@ fn import_is_reported_as_a_takeover_and_the_fix_deletes_it() {
         }
     "#};
     check_action(
-        &workspace(&main, VPC),
+        &with_owner(&main, VPC),
         "Replace with a data source, and keep it in stack `owner`",
         after,
     );
@@ -88,7 +93,7 @@ fn fix_replaces_the_resource_and_updates_its_references() {
         references.replace('X', "data.aws_s3_bucket.b")
     );
     check_action(
-        &workspace(&before, BUCKET),
+        &with_owner(&before, BUCKET),
         "Replace with a data source, and keep it in stack `owner`",
         &after,
     );
@@ -107,15 +112,15 @@ fn fix_uses_the_name_from_the_state_if_aws_may_have_generated_it() {
 
         {REMOVED}"#};
     check_action(
-        &workspace(&before, BUCKET),
+        &with_owner(&before, BUCKET),
         "Replace with a data source",
         &after,
     );
 }
 
-/// Whether the fix is offered at the cursor in `main`, with `rows` as the stack's state.
-fn is_fix_offered(main: &str, rows: &str) -> bool {
-    let titles = actions(&workspace(main, rows));
+/// Whether the fix is offered at the cursor in `main`, with `state` as the stack's state.
+fn is_fix_offered(main: &str, state: &str) -> bool {
+    let titles = actions(&with_owner(main, state));
     titles
         .iter()
         .any(|it| it.starts_with("Replace with a data source"))
@@ -123,6 +128,7 @@ fn is_fix_offered(main: &str, rows: &str) -> bool {
 
 #[test]
 fn no_fix_if_depends_on_would_defer_a_data_source_until_the_apply() {
+    // The bucket is in module `m`. `in_call` is added to its call, and `other` next to the call.
     let is_offered = |in_call: &str, other: &str| {
         let call = formatdoc! {"
             module 'm' {{
@@ -137,19 +143,23 @@ fn no_fix_if_depends_on_would_defer_a_data_source_until_the_apply() {
             $0{block}"};
         is_fix_offered(&main, &format!("module.m.{BUCKET}"))
     };
+    // Nothing that contains a data source waits for the module.
     assert!(is_offered("", "module 'n' { depends_on = [module.other] }"));
     assert!(is_offered(
         "",
         "resource 'aws_vpc' 'v' { depends_on = [module.m] }"
     ));
+    // A data source, or a module that may contain one, waits for the module.
     assert!(!is_offered("", "module 'n' { depends_on = [module.m] }"));
     assert!(!is_offered(
         "",
         "data 'aws_vpc' 'v' { depends_on = [module.m] }"
     ));
+    // The new data source itself would have to wait.
     assert!(!is_offered("depends_on = [aws_vpc.v]", ""));
 }
 
+/// A reference to a managed resource would make the data source wait for that resource's changes.
 #[test]
 fn fix_uses_a_literal_name_instead_of_a_reference_to_a_resource() {
     let before = format!(
@@ -164,14 +174,14 @@ fn fix_uses_a_literal_name_instead_of_a_reference_to_a_resource() {
 
         {REMOVED}"#};
     check_action(
-        &workspace(&before, BUCKET),
+        &with_owner(&before, BUCKET),
         "Replace with a data source",
         &after,
     );
 }
 
 #[test]
-fn no_fix_in_a_shared_module_if_only_a_default_disables_it_in_another_stack() {
+fn no_fix_in_a_shared_module_if_another_stack_may_enable_the_resource() {
     let call = |count: &str| {
         formatdoc! {"
             module 'm' {{
@@ -185,6 +195,8 @@ fn no_fix_in_a_shared_module_if_only_a_default_disables_it_in_another_stack() {
         #- m/main.tf
         variable 'n' {{}}
         $0{block}"};
+    // Stack `b` calls the module too. A literal 0 disables its bucket, so the fix can't affect it,
+    // but a default of 0 may be overridden.
     for (count, expected) in [("0", true), ("var.n", false)] {
         let other_call = call(count);
         let other = formatdoc! {"
@@ -213,6 +225,7 @@ fn fix_is_offered_only_if_required_version_allows_removed_blocks() {
             BUCKET,
         )
     };
+    // `removed` blocks need Terraform 1.7 or later.
     for version in [
         ">= 1.0",
         "~> 1.5",
@@ -230,8 +243,9 @@ fn fix_is_offered_only_if_required_version_allows_removed_blocks() {
 
 #[test]
 fn no_fix_if_a_data_source_cannot_replace_the_resource() {
-    let is_offered = |main: &str, rows: &str| is_fix_offered(&format!("$0{main}"), rows);
+    let is_offered = |main: &str, state: &str| is_fix_offered(&format!("$0{main}"), state);
     assert!(is_offered(&bucket(""), BUCKET));
+    // `owner` must manage the object of every instance.
     assert!(!is_offered(&bucket("count = 2"), BUCKET));
     assert!(!is_offered(&bucket("count = var.unknown"), BUCKET));
     assert!(!is_offered(
@@ -239,6 +253,8 @@ fn no_fix_if_a_data_source_cannot_replace_the_resource() {
         &format!("{BUCKET}\naws_s3_bucket.b[1] arn=arn:aws:s3:::own")
     ));
     for more in [
+        // The stack uses an attribute that the data source lacks, or may do so through the whole
+        // object.
         indoc! {"
             locals {
               a = aws_s3_bucket.b.force_destroy
@@ -249,19 +265,24 @@ fn no_fix_if_a_data_source_cannot_replace_the_resource() {
               a = aws_s3_bucket.b
             }
         "},
+        // `replace_triggered_by` only accepts managed resources.
         &resource(
             "aws_vpc.v",
             "lifecycle { replace_triggered_by = [aws_s3_bucket.b.id] }",
         ),
+        // The data source's address is already taken.
         "data 'aws_s3_bucket' 'b' {}\n",
         indoc! {"
             check 'c' {
               data 'aws_s3_bucket' 'b' {}
             }
         "},
+        // The fix would also have to edit a JSON file or an override.
         "#- a/more.tf.json\n{'locals': {'a': '${aws_s3_bucket.b.id}'}}",
         &format!("#- a/override.tf\n{}", bucket("")),
+        // Another Terraform workspace manages a bucket of its own with this block.
         "#- a/terraform.tfstate.d/blue/terraform.tfstate\naws_s3_bucket.b arn=arn:aws:s3:::blue\n",
+        // This version has no `removed` blocks.
         "#- .terraform-version\n1.6.6\n",
     ] {
         assert!(!is_offered(&(bucket("") + more), BUCKET), "{more}");
@@ -270,6 +291,7 @@ fn no_fix_if_a_data_source_cannot_replace_the_resource() {
 
 #[test]
 fn fix_never_looks_up_an_object_by_a_name_that_is_not_unique() {
+    // Returns two stacks that manage the same object, with the cursor on its block in `a`.
     let shared = |resource_type: &str, arn: &str| {
         let block = formatdoc! {r#"
             resource "{resource_type}" "b" {{
@@ -285,6 +307,8 @@ fn fix_never_looks_up_an_object_by_a_name_that_is_not_unique() {
             {resource_type}.b arn={arn}
         "}
     };
+    // An API can only be looked up by its name, which isn't unique, so only other fixes are
+    // offered.
     let api = shared(
         "aws_api_gateway_rest_api",
         "arn:aws:apigateway:eu-west-1::/restapis/a1",
@@ -297,6 +321,7 @@ fn fix_never_looks_up_an_object_by_a_name_that_is_not_unique() {
                 .any(|it| it.starts_with("Replace with a data source"))
     );
 
+    // A policy can be looked up by its ARN instead.
     let arn = "arn:aws:iam::111122223333:policy/shop";
     let removed = REMOVED.replace("aws_s3_bucket", "aws_iam_policy");
     let after = formatdoc! {r#"
@@ -312,6 +337,8 @@ fn fix_never_looks_up_an_object_by_a_name_that_is_not_unique() {
     );
 }
 
+/// Both topics have the same identity tag (`id=` in a state line), which makes them duplicates. If
+/// they are really two topics, removing one from its stack would leave it unmanaged.
 #[test]
 fn duplicate_by_identity_tag_offers_removal_only_if_the_arns_are_equal() {
     let block = |name: &str| {
@@ -321,42 +348,61 @@ fn duplicate_by_identity_tag_offers_removal_only_if_the_arns_are_equal() {
               tags = {{ "gantrycd:resource-identity" = "orders" }}
             }}"#}
     };
-    let row = |name: &str| {
+    let state_line = |name: &str| {
         format!("aws_sns_topic.orders id=orders arn=arn:aws:sns:eu-west-1:111122223333:{name}")
     };
-    let own_tag =
+    let advises_distinct_tags =
         "if the objects differ, give each topic its own value of `gantrycd:resource-identity`";
     // Each case is the configuration and state of `b`, the start of the help text, and whether both
     // stacks are known to manage one topic. The state `output.id` contains no resources.
-    for (copy, state, help, is_one_object) in [
+    for (block_in_b, state, help, is_one_object) in [
+        // The ARNs are equal.
         (
             block("\"orders\""),
-            row("orders"),
+            state_line("orders"),
             "merge settings into stack",
             true,
         ),
-        (block("\"test\""), row("test"), own_tag, false),
-        (block("\"test\""), "output.id".to_owned(), own_tag, false),
+        // The other topic has another name, whether or not it has been created.
+        (
+            block("\"test\""),
+            state_line("test"),
+            advises_distinct_tags,
+            false,
+        ),
+        (
+            block("\"test\""),
+            "output.id".to_owned(),
+            advises_distinct_tags,
+            false,
+        ),
+        // Its name is unknown.
         (
             block("timestamp()"),
             "output.id".to_owned(),
             "if the objects differ",
             false,
         ),
-        (String::new(), row("test"), own_tag, false),
+        // It has another name, and its block was deleted.
+        (
+            String::new(),
+            state_line("test"),
+            advises_distinct_tags,
+            false,
+        ),
     ] {
         let original = block("\"orders\"");
-        let original_row = row("orders");
+        let original_state = state_line("orders");
         let text = formatdoc! {r#"
             #- gantrycd.hcl
             scopes = {{ aws = "111122223333" }}
             #- a/main.tf
             $0{original}
             #- a/terraform.tfstate
-            {original_row}
+            {original_state}
             #- b/main.tf
             provider "aws" {{ region = "eu-west-1" }}
-            {copy}
+            {block_in_b}
             #- b/terraform.tfstate
             {state}
         "#};
@@ -371,8 +417,8 @@ fn duplicate_by_identity_tag_offers_removal_only_if_the_arns_are_equal() {
             );
         }
         let titles = actions(&text).join("\n");
-        let forgets =
+        let offers_removal =
             titles.contains("Replace with a data source") || titles.contains("Keep the object");
-        assert_eq!(forgets, is_one_object, "{text}{titles}");
+        assert_eq!(offers_removal, is_one_object, "{text}{titles}");
     }
 }

@@ -1,5 +1,10 @@
-//! Tests for objects that have the same ARN but live on different servers, such as two
-//! S3-compatible endpoints. A *realm* is a tag that explicitly tells such objects apart.
+//! Tests for buckets that have the same ARN but live on different S3-compatible servers, as set in
+//! the provider's `endpoints`. A *realm* is a tag that explicitly tells such objects apart.
+//!
+//! In the fixtures, `#- path` starts a file, `$0` is the cursor, and `^^^` marks an expected
+//! finding with part of its message. A state has one line per resource: its address, then
+//! attributes written as `arn=…` or `.NAME=…`, `realm=…` for the realm, or `untaggable` if it has
+//! no tags.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
@@ -7,15 +12,15 @@ use gantrycd_checks::{CheckRunner, Severity, run};
 use gantrycd_support::fixture::{Fixture, actions};
 use indoc::{formatdoc, indoc};
 
-const ONE: &str = "https://s3.one.example.com";
-const TWO: &str = "https://s3.two.example.com";
+const SERVER_ONE: &str = "https://s3.one.example.com";
+const SERVER_TWO: &str = "https://s3.two.example.com";
 const BUCKET: &str = "resource \"aws_s3_bucket\" \"b\" { bucket = \"files\" }\n";
 /// The bucket as it appears in a state file.
-const ROW: &str = "aws_s3_bucket.b arn=arn:aws:s3:::files .bucket=files\n";
+const BUCKET_STATE: &str = "aws_s3_bucket.b arn=arn:aws:s3:::files .bucket=files\n";
 
-/// Returns a stack with `blocks` in its configuration and `rows` in its state. Its provider uses
-/// `url` as the S3 endpoint, or AWS itself if `url` is empty.
-fn stack(name: &str, url: &str, blocks: &str, rows: &str) -> String {
+/// Returns a stack with `blocks` in its configuration, and `state` plus an unrelated VPC in its
+/// state. Its provider uses `url` as the S3 endpoint, or AWS itself if `url` is empty.
+fn stack(name: &str, url: &str, blocks: &str, state: &str) -> String {
     let endpoints = format!(r#"endpoints {{ s3 = "{url}" }}"#);
     let endpoints = if url.is_empty() { "" } else { &endpoints };
     formatdoc! {r#"
@@ -26,7 +31,7 @@ fn stack(name: &str, url: &str, blocks: &str, rows: &str) -> String {
         }}
         {blocks}
         #- {name}/terraform.tfstate
-        {rows}aws_vpc.unrelated
+        {state}aws_vpc.unrelated
     "#}
 }
 
@@ -46,22 +51,34 @@ fn findings(stacks: &[String]) -> Vec<String> {
 #[test]
 fn duplicate_is_lowered_to_a_note_only_on_different_public_servers() {
     for (first, second, severity) in [
-        (ONE, TWO, "information"),
-        (ONE, "", "information"),
-        (ONE, "https://s3.eu-west-1.amazonaws.com", "information"),
-        (ONE, "https://s3.one.example.com:9000", "information"),
-        (ONE, "https://s3.one.example.com/tenant", "information"),
-        (ONE, ONE, "error"),
-        (ONE, "https://user@S3.One.example.com:443/", "error"),
-        (ONE, "${timestamp()}", "error"),
-        (ONE, "https://minio.lan", "error"),
+        // The host, port or path differs.
+        (SERVER_ONE, SERVER_TWO, "information"),
+        (SERVER_ONE, "", "information"),
+        (
+            SERVER_ONE,
+            "https://s3.eu-west-1.amazonaws.com",
+            "information",
+        ),
+        (SERVER_ONE, "https://s3.one.example.com:9000", "information"),
+        (
+            SERVER_ONE,
+            "https://s3.one.example.com/tenant",
+            "information",
+        ),
+        // The URLs are equal once normalized.
+        (SERVER_ONE, SERVER_ONE, "error"),
+        (SERVER_ONE, "https://user@S3.One.example.com:443/", "error"),
+        // An unknown URL, a private name or an IP address may lead to the same server.
+        (SERVER_ONE, "${timestamp()}", "error"),
+        (SERVER_ONE, "https://minio.lan", "error"),
         ("http://localhost:9000", "http://localhost:9001", "error"),
         ("http://203.0.113.1", "http://203.0.113.2", "error"),
+        // Both are AWS.
         ("", "https://s3.us-east-1.amazonaws.com", "error"),
     ] {
         let found = findings(&[
-            stack("a", first, BUCKET, ROW),
-            stack("b", second, BUCKET, ROW),
+            stack("a", first, BUCKET, BUCKET_STATE),
+            stack("b", second, BUCKET, BUCKET_STATE),
         ]);
         assert_eq!(
             found,
@@ -72,23 +89,28 @@ fn duplicate_is_lowered_to_a_note_only_on_different_public_servers() {
 }
 
 #[test]
-fn endpoints_of_other_services_and_provider_aliases_are_ignored() {
-    let other = stack("b", "", BUCKET, ROW);
+fn only_the_s3_endpoint_of_the_provider_that_a_bucket_uses_is_compared() {
+    let other = stack("b", "", BUCKET, BUCKET_STATE);
     let alias = formatdoc! {r#"
         provider "aws" {{
           alias = "x"
-          endpoints {{ s3 = "{ONE}" }}
+          endpoints {{ s3 = "{SERVER_ONE}" }}
         }}
     "#};
     let with_alias = BUCKET.replace(r#"bucket = "files""#, "provider = aws.x");
     for (own, severity) in [
+        // The bucket uses the alias, so it's on another server than the one in `b`.
         (
-            stack("a", "", &format!("{alias}{with_alias}"), ROW),
+            stack("a", "", &format!("{alias}{with_alias}"), BUCKET_STATE),
             "information",
         ),
-        (stack("a", "", &format!("{alias}{BUCKET}"), ROW), "error"),
+        // The bucket doesn't use the alias, or the endpoint is for another service.
         (
-            stack("a", ONE, BUCKET, ROW).replace("s3 =", "sqs ="),
+            stack("a", "", &format!("{alias}{BUCKET}"), BUCKET_STATE),
+            "error",
+        ),
+        (
+            stack("a", SERVER_ONE, BUCKET, BUCKET_STATE).replace("s3 =", "sqs ="),
             "error",
         ),
     ] {
@@ -103,21 +125,24 @@ fn endpoints_of_other_services_and_provider_aliases_are_ignored() {
 #[test]
 fn creating_or_destroying_a_bucket_does_not_affect_one_on_another_server() {
     let reader = "data \"aws_s3_bucket\" \"b\" { bucket = \"files\" }\n";
-    let data_row = format!("data.{ROW}");
+    let data_state = format!("data.{BUCKET_STATE}");
     // Each pair is a configuration and a state. Stack `a` creates or destroys the bucket, while `b`
     // manages or reads it.
     for (own, other) in [
-        ((BUCKET, ""), (BUCKET, ROW)),
-        (("", ROW), (BUCKET, ROW)),
-        (("", ROW), (reader, &*data_row)),
+        ((BUCKET, ""), (BUCKET, BUCKET_STATE)),
+        (("", BUCKET_STATE), (BUCKET, BUCKET_STATE)),
+        (("", BUCKET_STATE), (reader, &*data_state)),
     ] {
-        for (url, is_harmed) in [(ONE, false), ("", true)] {
+        for (url, is_conflict) in [(SERVER_ONE, false), ("", true)] {
             let found = findings(&[
                 stack("a", "", own.0, own.1),
                 stack("b", url, other.0, other.1),
             ]);
-            let has_error = found.iter().any(|it| !it.ends_with("information"));
-            assert_eq!(has_error, is_harmed, "{own:?} {other:?} {url}: {found:?}");
+            let has_error_or_warning = found.iter().any(|it| !it.ends_with("information"));
+            assert_eq!(
+                has_error_or_warning, is_conflict,
+                "{own:?} {other:?} {url}: {found:?}"
+            );
         }
     }
 }
@@ -126,6 +151,7 @@ fn creating_or_destroying_a_bucket_does_not_affect_one_on_another_server() {
 fn bucket_policies_on_different_servers_do_not_conflict_even_in_one_realm() {
     let policy = |name, url| {
         let block = "resource \"aws_s3_bucket_policy\" \"p\" { bucket = \"files\" }\n";
+        // Insert `default_tags` into the provider block, before its `region`.
         let realm = indoc! {r#"
             default_tags {
               tags = { "gantrycd:resource-identity-realm" = "live" }
@@ -139,24 +165,36 @@ fn bucket_policies_on_different_servers_do_not_conflict_even_in_one_realm() {
         )
         .replacen("region", realm, 1)
     };
-    assert_eq!(findings(&[policy("a", ONE), policy("b", ONE)]).len(), 2);
-    assert_eq!(findings(&[policy("a", ONE), policy("b", TWO)]), [""; 0]);
+    assert_eq!(
+        findings(&[policy("a", SERVER_ONE), policy("b", SERVER_ONE)]).len(),
+        2
+    );
+    assert_eq!(
+        findings(&[policy("a", SERVER_ONE), policy("b", SERVER_TWO)]),
+        [""; 0]
+    );
 }
 
 #[test]
 fn duplicate_on_one_server_is_reported_despite_a_copy_on_another() {
-    let stacks =
-        [("a", ONE), ("b", TWO), ("c", ONE)].map(|(name, url)| stack(name, url, BUCKET, ROW));
+    let stacks = [("a", SERVER_ONE), ("b", SERVER_TWO), ("c", SERVER_ONE)]
+        .map(|(name, url)| stack(name, url, BUCKET, BUCKET_STATE));
     assert_eq!(findings(&stacks), ["a error", "c error"]);
     let snapshot = Fixture::new(&stacks.concat()).snapshot();
+    // The bucket in `b` still belongs to the group of duplicates, although it isn't reported.
     assert_eq!(snapshot.duplicates().next().unwrap().recorded.rows.len(), 3);
 }
 
 #[test]
 fn data_source_fix_is_not_offered_for_an_object_on_another_server() {
-    for (url, is_offered) in [(ONE, true), (TWO, false)] {
-        let own = stack("a", ONE, &BUCKET.replace("resource", "reso$0urce"), ROW);
-        let titles = actions(&(own + &stack("b", url, BUCKET, ROW)));
+    for (url, is_offered) in [(SERVER_ONE, true), (SERVER_TWO, false)] {
+        let own = stack(
+            "a",
+            SERVER_ONE,
+            &BUCKET.replace("resource", "reso$0urce"),
+            BUCKET_STATE,
+        );
+        let titles = actions(&(own + &stack("b", url, BUCKET, BUCKET_STATE)));
         assert_eq!(
             titles
                 .iter()
@@ -168,14 +206,21 @@ fn data_source_fix_is_not_offered_for_an_object_on_another_server() {
 }
 
 #[test]
-fn an_edit_of_an_endpoint_changes_the_finding() {
-    let fixture =
-        Fixture::new(&[stack("a", ONE, BUCKET, ROW), stack("b", ONE, BUCKET, ROW)].concat());
+fn editing_an_endpoint_to_another_server_lowers_the_error_to_a_note() {
+    let fixture = Fixture::new(
+        &[
+            stack("a", SERVER_ONE, BUCKET, BUCKET_STATE),
+            stack("b", SERVER_ONE, BUCKET, BUCKET_STATE),
+        ]
+        .concat(),
+    );
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Default::default();
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
     let path = fixture.path("b/main.tf");
-    let text = std::fs::read_to_string(&path).unwrap().replace(ONE, TWO);
+    let text = std::fs::read_to_string(&path)
+        .unwrap()
+        .replace(SERVER_ONE, SERVER_TWO);
     workspace.open_document(&path, Source::new(&text));
     let (snapshot, diff) = analyzer.update(&mut workspace);
     findings.update_single_stack(&snapshot, &diff, &settings);
@@ -196,9 +241,12 @@ fn an_edit_of_an_endpoint_changes_the_finding() {
     );
 }
 
+/// A KMS alias can't be tagged, so the realm in `default_tags` never reaches it, and two aliases in
+/// different realms still look like one object.
 #[test]
 fn an_ignore_comment_is_advised_only_for_different_realms() {
     let (emulator, cloud) = ("000000000000", "111122223333");
+    // Each case is the aliases' account, the realm of `b` (that of `a` is `one`), and the advice.
     for (account, realm, advice) in [
         (emulator, "two", "add an ignore comment"),
         (emulator, "one", "`removed` block"),
@@ -233,23 +281,25 @@ fn a_realm_is_advised_only_for_an_emulator_without_one() {
               tags = { "gantrycd:resource-identity-realm" = "one" }
             }"#},
     );
-    let with_realm = (&*tagged, &*ROW.replace('\n', " realm=one\n"));
+    let with_realm = (&*tagged, &*BUCKET_STATE.replace('\n', " realm=one\n"));
     // Each case is the endpoints of the two stacks, their block and state, and whether the buckets
     // may be different objects.
-    for (urls, (block, row), may_differ) in [
-        ([first, second], (BUCKET, ROW), true),
-        ([first, first], (BUCKET, ROW), true),
-        (["", second], (BUCKET, ROW), true),
+    for (urls, (block, state), may_differ) in [
+        // Any local endpoint may be a separate emulator, even if the URLs are equal.
+        ([first, second], (BUCKET, BUCKET_STATE), true),
+        ([first, first], (BUCKET, BUCKET_STATE), true),
+        (["", second], (BUCKET, BUCKET_STATE), true),
+        // A shared realm, or the real AWS, shows that there is only one bucket.
         ([first, first], with_realm, false),
-        (["", ""], (BUCKET, ROW), false),
+        (["", ""], (BUCKET, BUCKET_STATE), false),
     ] {
         let own = stack(
             "a",
             urls[0],
             &block.replace("resource ", "reso$0urce "),
-            row,
+            state,
         );
-        let text = own + &stack("b", urls[1], block, row);
+        let text = own + &stack("b", urls[1], block, state);
         let findings = run(&Fixture::new(&text).snapshot(), &Default::default());
         let duplicates = Vec::from_iter(findings.iter().filter(|it| it.conflict.is_some()));
         assert_eq!(duplicates.len(), 2, "{text}");
@@ -261,9 +311,10 @@ fn a_realm_is_advised_only_for_an_emulator_without_one() {
         for finding in duplicates {
             assert!(finding.message().contains(help), "{}", finding.message());
         }
-        let reads = actions(&text)
+        // Replacing the resource would leave a separate bucket unmanaged.
+        let offers_data_source = actions(&text)
             .iter()
             .any(|it| it.starts_with("Replace with a data source"));
-        assert_eq!(reads, !may_differ, "{text}");
+        assert_eq!(offers_data_source, !may_differ, "{text}");
     }
 }

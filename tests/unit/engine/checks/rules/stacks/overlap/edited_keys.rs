@@ -1,7 +1,11 @@
-//! Tests for edits to the arguments that match a resource with conflicting ones in other stacks,
-//! such as a Kubernetes object's name and namespace. `assert_conflicts` takes the configuration and
-//! state of stacks `a` and `b`, and the expected findings as `STACK CODE EFFECT`. In a block's
-//! body, `;` stands for a line break.
+//! Tests conflicts between stacks when an edit changes what identifies an object, such as its name
+//! or namespace. For example, renaming a namespace destroys the secrets that another stack has in
+//! it.
+//!
+//! `assert_conflicts` takes the configuration and state of stacks `a` and `b`, and the expected
+//! findings as `STACK CODE EFFECT`, or `""` for none. `block` returns a resource named `x`, and
+//! `in_cluster` adds a provider for the one cluster that all stacks share. A state has one line per
+//! resource: its address, then its attributes as `.NAME=…` or `.BLOCK.NAME=…`.
 
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::Fixture;
@@ -11,7 +15,7 @@ use super::readers::in_cluster;
 use super::{assert_conflicts, block, workspace};
 
 #[test]
-fn renaming_a_github_environment_destroys_it_but_renaming_its_repository_does_not() {
+fn github_secret_is_lost_if_its_environment_is_renamed_but_not_its_repository() {
     let provider = indoc! {r#"
         provider "github" {
           owner = "acme"
@@ -23,11 +27,15 @@ fn renaming_a_github_environment_destroys_it_but_renaming_its_repository_does_no
         &*(provider.clone() + &secret),
         "github_actions_environment_secret.x .repository=shop .environment=prod",
     ];
+    // Stack `a` has the environment `prod` in the repository `shop`, and `b` has a secret in it.
+    // Each case is the new repository and environment name in `a`.
     for (repository, name, expected) in [
         ("shop", "live", "a destroys-parent destroys"),
         ("store", "prod", ""),
     ] {
-        let body = format!("repository = {repository:?};environment = {name:?}");
+        let body = formatdoc! {"
+            repository = {repository:?}
+            environment = {name:?}"};
         let a = provider.clone() + &block("github_repository_environment", &body);
         assert_conflicts(
             [
@@ -43,8 +51,13 @@ fn renaming_a_github_environment_destroys_it_but_renaming_its_repository_does_no
 #[test]
 fn kubectl_manifest_is_matched_by_the_name_and_namespace_in_its_yaml() {
     let manifest = |kind, metadata| {
-        let body =
-            format!("yaml_body = <<E;---;apiVersion: v1;kind: {kind};metadata: {{ {metadata} }};E");
+        let body = formatdoc! {"
+            yaml_body = <<YAML
+            ---
+            apiVersion: v1
+            kind: {kind}
+            metadata: {{ {metadata} }}
+            YAML"};
         let source = indoc! {r#"
             terraform {
               required_providers {
@@ -54,28 +67,33 @@ fn kubectl_manifest_is_matched_by_the_name_and_namespace_in_its_yaml() {
         "#};
         in_cluster(&block("kubectl_manifest", &body)).replace("kubernetes", "kubectl") + source
     };
-    let owner = "kubectl_manifest.x .api_version=v1 .kind=Namespace .name=shop";
-    let content = "kubectl_manifest.x .api_version=v1 .kind=Secret .name=s .namespace=shop";
+    let namespace_state = "kubectl_manifest.x .api_version=v1 .kind=Namespace .name=shop";
+    let secret_state = "kubectl_manifest.x .api_version=v1 .kind=Secret .name=s .namespace=shop";
     // Each case is the new metadata of the namespace in `a`, and of the secret in `b`.
     for (a, b, expected) in [
+        // Nothing changes.
         ("name: shop", "name: s, namespace: shop", ""),
+        // The namespace is renamed, but the secret stays behind.
         (
             "name: store",
             "name: s, namespace: shop",
             "a destroys-parent destroys",
         ),
+        // The secret moves with it.
         ("name: store", "name: s, namespace: store", ""),
+        // The YAML is invalid, so the new name is unknown.
         ("name: [", "name: s, namespace: shop", ""),
     ] {
         assert_conflicts(
-            [&manifest("Namespace", a), owner],
-            [&manifest("Secret", b), content],
+            [&manifest("Namespace", a), namespace_state],
+            [&manifest("Secret", b), secret_state],
             expected,
         );
     }
+    // Stack `b` adds a manifest for the namespace that `a` already manages.
     let namespace = manifest("Namespace", "name: shop");
     assert_conflicts(
-        [&namespace, owner],
+        [&namespace, namespace_state],
         [&namespace, ""],
         "b same-slot takes-over",
     );
@@ -85,8 +103,9 @@ fn kubectl_manifest_is_matched_by_the_name_and_namespace_in_its_yaml() {
 /// distinct manifests exceed the limit.
 #[test]
 fn identical_manifests_are_parsed_once_and_distinct_ones_hit_the_step_limit() {
-    // Returns the number of resources that were compared, and the codes of the findings.
-    let plan = |count: usize, name: &str| {
+    // Analyzes `count` manifests whose name is the template `name`. Returns the number of resources
+    // that were checked for conflicts, and the codes of the findings.
+    let analyze = |count: usize, name: &str| {
         let padding = "x".repeat(32_000);
         let fixture = Fixture::new(&formatdoc! {r#"
             #- main.tf
@@ -121,20 +140,25 @@ fn identical_manifests_are_parsed_once_and_distinct_ones_hit_the_step_limit() {
             codes,
         )
     };
-    assert_eq!(plan(600, "shared"), (600, vec![]));
-    assert_eq!(plan(10, "m${count.index}"), (10, vec![]));
-    let (compared, codes) = plan(600, "m${count.index}");
+    assert_eq!(analyze(600, "shared"), (600, vec![]));
+    assert_eq!(analyze(10, "m${count.index}"), (10, vec![]));
+    let (compared, codes) = analyze(600, "m${count.index}");
     assert!(compared < 600, "{compared}");
     assert_eq!(codes, ["analysis-limit"]);
 }
 
 #[test]
-fn keep_fix_is_not_offered_if_a_new_resource_would_collide_with_the_kept_object() {
+fn keep_the_object_fix_is_not_offered_if_a_new_resource_reuses_the_name() {
     let b = in_cluster(&block("kubernetes_secret", ""));
+    // Stack `a` swaps the namespace `shop` for a resource of another type called `name`. The "Keep
+    // the object" fix would leave `shop` in the cluster, so creating it again would fail.
     for (name, has_fix) in [("shop", false), ("store", true)] {
         let a = in_cluster(&block(
             "kubernetes_namespace_v1",
-            &format!("metadata {{;name = {name:?};}}"),
+            &formatdoc! {"
+                metadata {{
+                  name = {name:?}
+                }}"},
         ));
         let fixture = Fixture::new(&workspace(
             [&a, "kubernetes_namespace.x .metadata.name=shop"],

@@ -1,6 +1,11 @@
-//! Tests that objects in a cluster or on a server only conflict if their endpoint is proven to be
-//! the same. `assert_conflicts` takes the configuration and state of stacks `a` and `b`, and the
-//! expected findings as `STACK CODE EFFECT`. In a block's body, `;` stands for a line break.
+//! Tests that objects in a Kubernetes cluster or GitHub organization only conflict if both stacks'
+//! providers are proven to use the same endpoint. When it can't be inferred, users declare it in
+//! the `scopes` setting of `gantrycd.hcl`.
+//!
+//! `assert_conflicts` takes the configuration and state of stacks `a` and `b`, and the expected
+//! findings as `STACK CODE EFFECT`, or `""` for none. `block` returns a resource named `x`. In the
+//! fixtures, `#- path` starts a file and `$0` is the cursor. A state has one line per resource: its
+//! address, then attributes such as `.metadata.name=…`, and `alias=…` for its provider.
 
 use gantrycd_support::fixture::{check, hover};
 use indoc::{formatdoc, indoc};
@@ -17,13 +22,21 @@ const FAILS: &str = "b same-slot fails";
 fn namespace(arguments: &str) -> String {
     block(
         "kubernetes_namespace_v1",
-        &format!(r#"{arguments};metadata {{;name = "shop";}}"#),
+        &formatdoc! {r#"
+            {arguments}
+            metadata {{
+              name = "shop"
+            }}"#},
     )
 }
 
 /// Returns a `kubernetes` provider block.
 pub(super) fn provider(arguments: &str) -> String {
-    format!(r#"provider "kubernetes" {{;{arguments};}};"#).replace(';', "\n")
+    formatdoc! {r#"
+        provider "kubernetes" {{
+          {arguments}
+        }}
+    "#}
 }
 
 /// Returns a data source for the EKS cluster whose name is the expression `name`.
@@ -65,11 +78,13 @@ fn assert_same_cluster(b: &str, is_same: bool) {
 #[test]
 fn cluster_endpoint_is_traced_only_through_expressions_that_preserve_it() {
     for (host, is_same) in [
+        // `HOST` stands for the endpoint of the cluster `prod`. These expressions preserve it.
         ("HOST", true),
         ("\"https://${HOST}:443\"", true),
         (r#"try(HOST, "")"#, true),
         ("one([HOST])", true),
         (r#"1 < 2 ? HOST : """#, true),
+        // These may produce a different address.
         (r#"var.unknown ? HOST : """#, false),
         ("\"${HOST}/clusters/other\"", false),
         ("\"proxy.${HOST}\"", false),
@@ -85,10 +100,11 @@ fn cluster_endpoint_is_traced_only_through_expressions_that_preserve_it() {
 }
 
 #[test]
-fn different_unknown_or_ignored_cluster_does_not_conflict() {
+fn namespace_does_not_conflict_unless_its_cluster_is_known_to_be_the_same() {
     let provider = provider("host = data.aws_eks_cluster.x.endpoint");
     let ignored =
         "\n# gantrycd:resource-identity: ignore=true\n".to_owned() + &cluster_lookup("\"prod\"");
+    // The data source reads another cluster or an unknown one, or has an ignore comment.
     for lookup in [
         cluster_lookup("\"test\""),
         cluster_lookup("var.name"),
@@ -126,7 +142,8 @@ fn cluster_endpoint_is_traced_through_module_outputs_and_remote_state() {
 
 #[test]
 fn scopes_setting_takes_precedence_over_the_provider_block() {
-    let proven = cluster_lookup("\"prod\"") + &provider("host = data.aws_eks_cluster.x.endpoint");
+    let points_to_prod =
+        cluster_lookup("\"prod\"") + &provider("host = data.aws_eks_cluster.x.endpoint");
     let settings = |value: &str| {
         formatdoc! {r#"
             #- gantrycd.hcl
@@ -135,12 +152,14 @@ fn scopes_setting_takes_precedence_over_the_provider_block() {
             }}
         "#}
     };
+    // The provider doesn't reveal its cluster, but the setting does.
     assert_same_cluster(
         &(provider(r#"config_context = "x""#) + &settings(&format!("{ARN:?}"))),
         true,
     );
+    // A label only matches the same label, not the cluster's ARN, and `null` matches nothing.
     for value in ["\"prod\"", "null"] {
-        assert_same_cluster(&format!("{proven}{}", settings(value)), false);
+        assert_same_cluster(&format!("{points_to_prod}{}", settings(value)), false);
     }
 }
 
@@ -149,12 +168,14 @@ fn hosts_match_only_if_they_are_the_same_public_url() {
     let stack = |host: &str| provider(&format!("host = {host:?}")) + &namespace("");
     let public = stack("https://k8s.acme.example");
     for (host, expected) in [
+        // Credentials, case and the default port don't matter, but another port or path does.
         ("https://user@K8S.acme.example:443/", FAILS),
         ("https://k8s.acme.example:6443", ""),
         ("https://k8s.acme.example/clusters/2", ""),
     ] {
         assert_conflicts([&public, NAMESPACE], [&stack(host), ""], expected);
     }
+    // A private address or a kubeconfig file can mean a different cluster on each machine.
     let private = ["https://10.0.0.1", "https://k8s", "https://k8s.internal"].map(stack);
     for same in private
         .into_iter()
@@ -167,9 +188,12 @@ fn hosts_match_only_if_they_are_the_same_public_url() {
 #[test]
 fn each_resource_uses_the_endpoint_of_its_own_provider_alias() {
     let providers = provider(r#"host = "https://a.acme.example""#)
-        + &provider(r#"alias = "dr";host = "https://b.acme.example""#);
+        + &provider(indoc! {r#"
+            alias = "dr"
+            host = "https://b.acme.example""#});
     let in_dr = providers.clone() + &namespace("provider = kubernetes.dr");
     let recorded = format!("{NAMESPACE} alias=dr");
+    // The namespace of `a` is in the cluster of the alias `dr`, so it only conflicts there.
     assert_conflicts([&in_dr, &recorded], [&in_dr, ""], FAILS);
     assert_conflicts(
         [&in_dr, &recorded],
@@ -180,12 +204,18 @@ fn each_resource_uses_the_endpoint_of_its_own_provider_alias() {
     let secret = providers.clone()
         + &block(
             "kubernetes_secret",
-            r#"metadata {;name = "s";namespace = "shop";}"#,
+            indoc! {r#"
+                metadata {
+                  name = "s"
+                  namespace = "shop"
+                }"#},
         );
     let b = [
         &secret,
         "kubernetes_secret.x .metadata.name=s .metadata.namespace=shop",
     ];
+    // The secret of `b` is in the default cluster. It's only lost if `a` destroys the namespace
+    // there, not in `dr`, and not if a `removed` block (`forget`) keeps the namespace.
     assert_conflicts([&providers, NAMESPACE], b, "a destroys-parent destroys");
     assert_conflicts([&providers, &recorded], b, "");
     assert_conflicts(
@@ -220,6 +250,8 @@ fn hover_shows_the_cluster_or_suggests_the_scopes_setting() {
 
 #[test]
 fn scope_matches_across_repositories_as_a_url_but_not_as_a_label() {
+    // The carets mark the finding expected on the namespace's header in `a`. Stack `b` is in
+    // another repository, whose label `prod` may mean a different cluster.
     let finding = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ same-slot: github.com/acme/payments";
     for (scope, mark) in [("https://k8s.acme.example", finding), ("prod", "")] {
         let settings = format!("scopes = {{ kubernetes = {scope:?} }}");
@@ -255,7 +287,11 @@ fn host_from_a_variable_default_is_ignored_if_the_state_contradicts_it() {
         &provider(r#"host = "https://${var.env}.acme.example""#),
         &block(
             "kubernetes_secret",
-            r#"metadata {;name = "s";namespace = var.env;}"#,
+            indoc! {r#"
+                metadata {
+                  name = "s"
+                  namespace = var.env
+                }"#},
         )
         .replace("\"s\"", "NAME"),
         &namespace(""),
@@ -264,6 +300,7 @@ fn host_from_a_variable_default_is_ignored_if_the_state_contradicts_it() {
     let secret =
         |name, env| format!("kubernetes_secret.x .metadata.name={name} .metadata.namespace={env}");
     let [a, b] = ["\"a\"", "\"b\""].map(|name| stack.replace("NAME", name));
+    // The namespace of the secret in the state of `b` shows which value `var.env` really had.
     for (env, expected) in [("dev", FAILS), ("prod", "")] {
         assert_conflicts(
             [&a, &format!("{NAMESPACE}\n{}", secret("a", "dev"))],
@@ -287,13 +324,15 @@ fn cluster_endpoint_is_traced_through_terragrunt_inputs_and_generate_blocks() {
             }}"#}
     };
     let with_variable = provider("host = var.host") + "variable \"host\" {}\n";
-    for (code, unit, is_same) in [
+    for (code, terragrunt_blocks, is_same) in [
+        // The endpoint is passed as an input, or written into a generated provider block.
         (
             &*with_variable,
             format!("inputs = {{ host = {output} }}"),
             true,
         ),
         ("", generate(output), true),
+        // A function may change it.
         ("", generate(&format!("lower({output})")), false),
     ] {
         let dependency = indoc! {r#"
@@ -306,7 +345,7 @@ fn cluster_endpoint_is_traced_through_terragrunt_inputs_and_generate_blocks() {
                 #- a/terragrunt.hcl
                 #- b/terragrunt.hcl
                 {dependency}
-                {unit}"},
+                {terragrunt_blocks}"},
             is_same,
         );
     }
@@ -324,8 +363,11 @@ fn github_owner_comes_from_the_provider_block_or_the_scopes_setting() {
     };
     // Each case is the provider's `owner` and the `scopes` setting of `b`. Stack `a` uses `acme`.
     for (owner, declared, expected) in [
+        // Owners are compared ignoring case.
         ("\"Acme\"", "", FAILS),
+        // Nothing says who the owner is.
         ("null", "", ""),
+        // The setting supplies the owner, as a name or URL.
         ("var.unknown", r#"github = "acme""#, FAILS),
         ("null", r#"github = "https://github.com/Acme""#, FAILS),
         (
@@ -333,6 +375,7 @@ fn github_owner_comes_from_the_provider_block_or_the_scopes_setting() {
             r#"github = "https://api.github.com/acme""#,
             FAILS,
         ),
+        // The setting overrides the provider, but providers with different owners never match.
         ("\"acme\"", r#"github = "sandbox""#, ""),
         ("\"labs\"", r#"github = "acme""#, ""),
     ] {

@@ -1,5 +1,6 @@
-//! Tests that `same-slot`, which reports two stacks that claim a unique setting such as a listener
-//! rule's priority, compares IDs that are marked as sensitive without showing them.
+//! Tests `same-slot`, which reports two stacks that compete for something unique, here a priority
+//! on a load balancer's listener. If a plan marks the listener's ARN as sensitive, the conflict
+//! must still be found, but the message must not reveal the ARN.
 
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::{Fixture, state_json};
@@ -11,13 +12,16 @@ const LISTENER: &str = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:list
 /// Returns the messages for a plan in which stack `b` adds a rule with `priority` to a listener
 /// whose ARN is sensitive. Stack `a` already has a rule with priority 10 on that listener.
 fn same_slot_messages(priority: u32, is_sensitive_in_state: bool) -> Vec<String> {
-    let row = format!("aws_lb_listener_rule.r .listener_arn={LISTENER} .priority=10");
-    let mut state: Value = state_json("a", &row).parse().unwrap();
+    // `state_json` expands this line, an address and two attributes, into a state file.
+    let instance = format!("aws_lb_listener_rule.r .listener_arn={LISTENER} .priority=10");
+    let mut state: Value = state_json("a", &instance).parse().unwrap();
     if is_sensitive_in_state {
-        let marks = json!([[{ "type": "get_attr", "value": "listener_arn" }]]);
-        state["resources"][0]["instances"][0]["sensitive_attributes"] = marks;
+        let sensitive_paths = json!([[{ "type": "get_attr", "value": "listener_arn" }]]);
+        state["resources"][0]["instances"][0]["sensitive_attributes"] = sensitive_paths;
     }
     let block = r#"resource "aws_lb_listener_rule" "r" {}"#;
+    // `#- path` starts a file. The block is empty because its values come from the state or the
+    // plan.
     let text = formatdoc! {"
         #- a/main.tf
         {block}
@@ -41,14 +45,16 @@ fn same_slot_messages(priority: u32, is_sensitive_in_state: bool) -> Vec<String>
         &Fixture::new(&text).snapshot_with_plan("b", &plan),
         &Default::default(),
     );
-    let slots = findings
+    let same_slot_findings = findings
         .iter()
         .filter(|finding| finding.code == "same-slot");
-    slots.map(|finding| finding.message()).collect()
+    same_slot_findings
+        .map(|finding| finding.message())
+        .collect()
 }
 
 #[test]
-fn a_sensitive_id_of_a_plan_is_compared_but_not_shown() {
+fn sensitive_arn_in_a_plan_is_compared_but_never_shown() {
     for is_sensitive_in_state in [false, true] {
         let messages = same_slot_messages(10, is_sensitive_in_state);
         // "edge" is part of the listener's ARN.
@@ -56,6 +62,7 @@ fn a_sensitive_id_of_a_plan_is_compared_but_not_shown() {
             messages.len() == 1 && !messages[0].contains("edge"),
             "{messages:?}"
         );
+        // A different priority doesn't conflict.
         assert_eq!(same_slot_messages(20, is_sensitive_in_state), [""; 0]);
     }
 }

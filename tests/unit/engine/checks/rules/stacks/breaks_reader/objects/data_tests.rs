@@ -1,11 +1,15 @@
-//! Tests for `breaks-reader` when an object loses its data by being destroyed and recreated with
-//! the same ID. In the fixtures, `TYPE` and `ARN` stand for the object's resource type and ARN.
+//! Tests that `breaks-reader` warns when stack `a` destroys and recreates an object whose data
+//! stack `b` needs. The object keeps its ID, but comes back empty.
+//!
+//! In the fixtures, `#- path` starts a file, and `TYPE` and `ARN` stand for the object's resource
+//! type and ARN. A state has one line per resource: its address, then attributes written as `arn=…`
+//! or `.NAME=…`.
 
 use gantrycd_checks::Severity;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 use indoc::{formatdoc, indoc};
 
-const TABLE: &str = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
+const TABLE_ARN: &str = "arn:aws:dynamodb:eu-west-1:111122223333:table/orders";
 /// A stack that reads the object with a data source.
 const READER: &str = indoc! {r#"
     #- b/main.tf
@@ -30,20 +34,20 @@ const MODULE: &str = indoc! {r#"
 "#};
 
 /// Returns the severity, title and fix titles of each finding. `object` is the resource type and
-/// ARN, `owner` is the configuration of stack `a`, `row` is the object's address in the state of
-/// `a`, and `other` holds the files of the consuming stack.
+/// ARN, `owner` is the configuration of stack `a`, `instance` is the object's address in the state
+/// of `a`, and `consumer` holds the files of the consuming stack.
 fn findings(
     object: (&str, &str),
     owner: &str,
-    row: &str,
-    other: &str,
+    instance: &str,
+    consumer: &str,
 ) -> Vec<(Severity, String, Vec<String>)> {
     let text = formatdoc! {"
-        {MODULE}{other}
+        {MODULE}{consumer}
         #- a/main.tf
         {owner}
         #- a/terraform.tfstate
-        {row} arn=ARN
+        {instance} arn=ARN
     "};
     let text = text.replace("TYPE", object.0).replace("ARN", object.1);
     let snapshot = Fixture::new(&text).snapshot();
@@ -59,19 +63,22 @@ fn findings(
     findings.collect()
 }
 
-/// The edits that recreate the object. Each is the new configuration, the object's address in the
-/// state, and part of the title of the fix that adds a `moved` block, if there is one.
-const CHANGES: [(&str, &str, Option<&str>); 4] = [
+/// The edits that recreate the object. Each is the new configuration of `a`, the object's address
+/// in its state, and part of the title of the fix that adds a `moved` block, if one is offered.
+const RECREATING_EDITS: [(&str, &str, Option<&str>); 4] = [
+    // The resource is renamed.
     (
         r#"resource "TYPE" "new" { name = "orders" }"#,
         "TYPE.old",
         Some("move `aws_dynamodb_table.old` to"),
     ),
+    // The module call is renamed.
     (
         r#"module "new" { source = "../m" }"#,
         "module.old.TYPE.plain[0]",
         Some("move `module.old` to `module.new`"),
     ),
+    // An input switches the module from one resource to the other.
     (
         indoc! {r#"
             module "m" {
@@ -81,6 +88,7 @@ const CHANGES: [(&str, &str, Option<&str>); 4] = [
         "module.m.TYPE.plain[0]",
         Some("to `module.m.aws_dynamodb_table.scaled[0]`"),
     ),
+    // The resource is tainted, which no `moved` block can fix.
     (
         r#"resource "TYPE" "x" { name = "orders" }"#,
         "TYPE.x tainted",
@@ -90,9 +98,9 @@ const CHANGES: [(&str, &str, Option<&str>); 4] = [
 
 #[test]
 fn recreating_a_table_that_another_stack_needs_warns_about_its_data() {
-    for (owner, row, moved) in CHANGES {
-        for (other, verb) in [(READER, "reads"), (USER, "uses")] {
-            let found = findings(("aws_dynamodb_table", TABLE), owner, row, other);
+    for (owner, instance, fix_title) in RECREATING_EDITS {
+        for (consumer, verb) in [(READER, "reads"), (USER, "uses")] {
+            let found = findings(("aws_dynamodb_table", TABLE_ARN), owner, instance, consumer);
             let [(severity, title, fixes)] = &found[..] else {
                 panic!("{owner} {verb}: {found:?}")
             };
@@ -101,9 +109,13 @@ fn recreating_a_table_that_another_stack_needs_warns_about_its_data() {
                 *title,
                 format!("The next apply empties a table that stack `b` {verb}")
             );
-            assert_eq!(fixes.len(), moved.iter().len(), "{owner}: {fixes:?}");
+            assert_eq!(
+                fixes.len(),
+                usize::from(fix_title.is_some()),
+                "{owner}: {fixes:?}"
+            );
             assert!(
-                moved.is_none_or(|moved| fixes[0].contains(moved)),
+                fix_title.is_none_or(|fix_title| fixes[0].contains(fix_title)),
                 "{fixes:?}"
             );
         }
@@ -112,12 +124,14 @@ fn recreating_a_table_that_another_stack_needs_warns_about_its_data() {
 
 #[test]
 fn recreating_an_object_without_data_or_consumers_is_not_reported() {
+    // A topic holds no data, so its consumers lose nothing.
     let topic = ("aws_sns_topic", "arn:aws:sns:eu-west-1:111122223333:orders");
-    for (owner, row, _) in CHANGES {
-        assert_eq!(findings(topic, owner, row, READER), [], "{owner}");
-        assert_eq!(findings(topic, owner, row, USER), [], "{owner}");
+    for (owner, instance, _) in RECREATING_EDITS {
+        assert_eq!(findings(topic, owner, instance, READER), [], "{owner}");
+        assert_eq!(findings(topic, owner, instance, USER), [], "{owner}");
+        // The table holds data, but no other stack needs it.
         assert_eq!(
-            findings(("aws_dynamodb_table", TABLE), owner, row, ""),
+            findings(("aws_dynamodb_table", TABLE_ARN), owner, instance, ""),
             [],
             "{owner}"
         );
@@ -126,7 +140,7 @@ fn recreating_an_object_without_data_or_consumers_is_not_reported() {
 
 #[test]
 fn moved_block_resolves_the_warning() {
-    let (owner, row, _) = CHANGES[0];
+    let (owner, instance, _) = RECREATING_EDITS[0];
     let owner = formatdoc! {"
         {owner}
         moved {{
@@ -134,7 +148,7 @@ fn moved_block_resolves_the_warning() {
           to = TYPE.new
         }}"};
     assert_eq!(
-        findings(("aws_dynamodb_table", TABLE), &owner, row, READER),
+        findings(("aws_dynamodb_table", TABLE_ARN), &owner, instance, READER),
         []
     );
 }

@@ -1,6 +1,9 @@
-//! Tests for `breaks-reader` with objects that another stack refers to by a unique name, such as a
-//! hostname or email address, and with consumers that break even if the object is recreated with
-//! the same ID. States are written with one resource per line, as `ADDRESS .ATTRIBUTE=VALUE`.
+//! Tests for `breaks-reader` when stack `a` destroys an object that stack `b` refers to by a unique
+//! name, such as a hostname or email address, or that `b` loses even if it's recreated.
+//!
+//! A state has one line per resource: its address, then `arn=…`, `.NAME=…` for an attribute,
+//! `.NAME[]=…` for a list or `.BLOCK.NAME=…` for a nested one. Stack `a` destroys whatever is in
+//! its state but not in its configuration. Types such as `google_x` are made up.
 
 use gantrycd_checks::Finding;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
@@ -8,10 +11,13 @@ use indoc::{formatdoc, indoc};
 
 const OTHER_REPOSITORY: &str = "github.com/acme/payments/";
 const EMAIL: &str = "api@shop-4821.iam.gserviceaccount.com";
+/// The ID of an Azure principal.
 const PRINCIPAL: &str = "7a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6";
-const GROUP: &str = "/subscriptions/0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6/resourceGroups/g";
+const RESOURCE_GROUP: &str = "/subscriptions/0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6/resourceGroups/g";
+/// The state line of a load balancer.
 const BALANCER: &str = "aws_lb.old .dns_name=web-1.eu-west-1.elb.amazonaws.com \
     arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/0a1b";
+/// The state line of a DNS record that points to [`BALANCER`].
 const RECORD: &str =
     "aws_route53_record.www .alias.name=dualstack.web-1.eu-west-1.elb.amazonaws.com";
 
@@ -49,12 +55,13 @@ fn findings_for(
 
 /// Returns the verb in the finding's title, such as "destroys" in "The next apply destroys …", or
 /// "" if there is no finding. Asserts that it's the same when the consumer is in another
-/// repository. `owner` is the state and configuration of stack `a`, and `user` is the resource in
-/// the state of `b`.
+/// repository. `owner` is the state and configuration of stack `a`, and `consumer` is the resource
+/// in the state of `b`.
 #[track_caller]
-fn reported_verb(owner: (&str, &str), user: &str) -> String {
-    // Declare the consumer with unknown arguments, so that only its state shows what it uses.
-    let (resource_type, rest) = user.split_once('.').unwrap();
+fn reported_verb(owner: (&str, &str), consumer: &str) -> String {
+    // Declare the consumer with an unknown value for each attribute in its state line, so that only
+    // the state shows what it uses.
+    let (resource_type, rest) = consumer.split_once('.').unwrap();
     let (label, values) = rest.split_once(' ').unwrap();
     let names = values.split(' ').filter_map(|it| it.strip_prefix('.'));
     let names = names.map(|it| it.split(['.', '=', '[']).next().unwrap());
@@ -64,16 +71,18 @@ fn reported_verb(owner: (&str, &str), user: &str) -> String {
         resource "{resource_type}" "{label}" {{
         {body}}}"#};
     let [here, elsewhere] = ["", OTHER_REPOSITORY].map(|prefix| {
-        let findings = findings_for(prefix, owner, (user, &block));
+        let findings = findings_for(prefix, owner, (consumer, &block));
+        // The verb is the word after "The next apply".
         let verbs = findings
             .iter()
             .map(|it| it.text.title.split(' ').nth(3).unwrap());
         String::from_iter(verbs)
     });
-    assert_eq!(here, elsewhere, "{user}");
+    assert_eq!(here, elsewhere, "{consumer}");
     here
 }
 
+/// Returns the state line of the service account whose address is [`EMAIL`].
 fn service_account() -> String {
     format!(
         "google_service_account.old .id=projects/shop-4821/serviceAccounts/{EMAIL} \
@@ -91,26 +100,33 @@ fn destroying_an_object_referenced_by_a_unique_name_is_reported() {
         )
     };
     let app = format!(
-        "azurerm_linux_web_app.old .id={GROUP}/providers/Microsoft.Web/sites/web \
+        "azurerm_linux_web_app.old .id={RESOURCE_GROUP}/providers/Microsoft.Web/sites/web \
          .identity.principal_id={PRINCIPAL}"
     );
     let group = format!("azuread_group.old .object_id={PRINCIPAL}");
     let assignment = format!("azurerm_role_assignment.r .principal_id={PRINCIPAL}");
     let bucket = "aws_s3_bucket.old arn=arn:aws:s3:::shop-logs";
     let account = service_account();
-    for (owner, user, expected) in [
+    // Each case is the object that `a` destroys, a resource in `b`, and the reported verb.
+    for (owner, consumer, expected) in [
+        // A load balancer's hostname, and a different hostname.
         (BALANCER, RECORD, "destroys"),
         (BALANCER, &RECORD.replace("web-1", "web-2"), ""),
+        // An image in the destroyed repository, and one in a repository with a longer name.
         (repository, &task("api:1.2"), "destroys"),
         (repository, &task("api-docs:1.2"), ""),
+        // A role assignment for the principal of an app or group.
         (&app, &assignment, "destroys"),
         (&group, &assignment, "destroys"),
+        // An attribute with a name like `token` is treated as a secret, and isn't searched for IDs.
         (&app, &format!("azurerm_x.r .token={PRINCIPAL}"), ""),
+        // A bucket's name in an `s3://` URL.
         (
             bucket,
             "aws_athena_database.d .output=s3://shop-logs/a",
             "destroys",
         ),
+        // A service account's email address, on its own and as an IAM member.
         (
             &account,
             &format!("google_x.s .template.service_account={EMAIL}"),
@@ -121,6 +137,7 @@ fn destroying_an_object_referenced_by_a_unique_name_is_reported() {
             &format!("google_x.s .members[]=serviceAccount:{EMAIL}"),
             "destroys",
         ),
+        // These two only record who created the resource, so they aren't dependencies.
         (
             &account,
             &format!("google_x.s .annotations.run/creator={EMAIL}"),
@@ -132,7 +149,7 @@ fn destroying_an_object_referenced_by_a_unique_name_is_reported() {
             "",
         ),
     ] {
-        assert_eq!(reported_verb((owner, ""), user), expected, "{user}");
+        assert_eq!(reported_verb((owner, ""), consumer), expected, "{consumer}");
     }
 }
 
@@ -149,10 +166,12 @@ fn configured_hostname_takes_precedence_over_the_one_in_the_state() {
         String::from_iter(findings.iter().map(|it| it.code))
     };
     let host = "web-1.eu-west-1.elb.amazonaws.com";
+    // The state has no alias yet, but the configuration points it to the load balancer.
     assert_eq!(codes("aws_route53_record.www", host), "breaks-reader");
     // A record that is pointed elsewhere only needs to be applied first.
     assert_eq!(codes(RECORD, "static.shop.example"), "apply-order");
 
+    // The same goes for a hostname in a list.
     let cname = "aws_route53_record.www .records[]=web-1.eu-west-1.elb.amazonaws.com";
     let edited = r#"resource "aws_route53_record" "www" { records = ["static.shop.example"] }"#;
     let findings = findings_for("", (BALANCER, ""), (cname, edited));
@@ -164,6 +183,7 @@ fn configured_hostname_takes_precedence_over_the_one_in_the_state() {
 /// unaffected.
 #[test]
 fn recreating_an_object_breaks_only_consumers_tied_to_the_original() {
+    // Each owner is the old object in the state of `a`, and the block that recreates it.
     let role = (
         "aws_iam_role.old arn=arn:aws:iam::111122223333:role/ci",
         r#"resource "aws_iam_role" "new" { name = "ci" }"#,
@@ -181,7 +201,7 @@ fn recreating_an_object_breaks_only_consumers_tied_to_the_original() {
         "google_pubsub_topic.old .id=projects/shop-4821/topics/orders",
         r#"resource "google_pubsub_topic" "new" { name = "orders" }"#,
     );
-    let id = format!("{GROUP}/providers/Microsoft.Network/virtualNetworks/v/subnets/app");
+    let id = format!("{RESOURCE_GROUP}/providers/Microsoft.Network/virtualNetworks/v/subnets/app");
     let subnet = format!("azurerm_subnet.old .id={id}");
     let subnet = (
         &*subnet,
@@ -197,12 +217,13 @@ fn recreating_an_object_breaks_only_consumers_tied_to_the_original() {
         r#"resource "google_compute_subnetwork" "new" { name = "app" }"#,
     );
     let app = format!(
-        "azurerm_linux_web_app.old .id={GROUP}/providers/Microsoft.Web/sites/web .name=web \
-         .default_hostname=web.azurewebsites.net"
+        "azurerm_linux_web_app.old .id={RESOURCE_GROUP}/providers/Microsoft.Web/sites/web \
+         .name=web .default_hostname=web.azurewebsites.net"
     );
     let [same_app, other_app] = ["web", "shop"]
         .map(|name| format!(r#"resource "azurerm_linux_web_app" "new" {{ name = "{name}" }}"#));
-    for (owner, user, expected) in [
+    for (owner, consumer, expected) in [
+        // An app's hostname follows from its name, so it only disappears if the name changes.
         (
             (&*app, &*same_app),
             "azurerm_x.r .record=web.azurewebsites.net",
@@ -213,12 +234,15 @@ fn recreating_an_object_breaks_only_consumers_tied_to_the_original() {
             "azurerm_x.r .record=web.azurewebsites.net",
             "destroys",
         ),
+        // Running as a service account is tied to the original, but storing its address isn't.
         (
             account,
             &format!("google_x.s .service_account={EMAIL}"),
             "replaces",
         ),
         (account, &format!("google_x.s .env.value={EMAIL}"), ""),
+        // AWS resolves a policy's principal to the role's internal ID. The next two only store its
+        // ARN.
         (role, &*policy(r#""Principal":{"AWS":"ROLE"}"#), "replaces"),
         (
             role,
@@ -226,6 +250,7 @@ fn recreating_an_object_breaks_only_consumers_tied_to_the_original() {
             "",
         ),
         (role, "aws_x.f .role=arn:aws:iam::111122223333:role/ci", ""),
+        // A grant to the old account, or on the old topic, is lost. A job only names the topic.
         (
             account,
             &format!("google_project_iam_member.m .member=serviceAccount:{EMAIL}"),
@@ -241,6 +266,7 @@ fn recreating_an_object_breaks_only_consumers_tied_to_the_original() {
             "google_x.job .topic=projects/shop-4821/topics/orders",
             "",
         ),
+        // A network interface blocks the deletion of its subnet, but a network rule doesn't.
         (
             subnet,
             &format!("azurerm_network_interface.n .ip_configuration.subnet_id={id}"),
@@ -258,7 +284,7 @@ fn recreating_an_object_breaks_only_consumers_tied_to_the_original() {
             "destroys",
         ),
     ] {
-        assert_eq!(reported_verb(owner, user), expected, "{user}");
+        assert_eq!(reported_verb(owner, consumer), expected, "{consumer}");
     }
 }
 
@@ -267,12 +293,12 @@ fn help_for_a_recreated_service_account_only_suggests_a_moved_block() {
     let reader = indoc! {r#"
         data "google_service_account" "api" { account_id = "api" }
         resource "google_project_iam_member" "m" { member = data.google_service_account.api.member }"#};
-    let rows = format!(
+    let state = format!(
         "data.{}\ngoogle_project_iam_member.m .member=serviceAccount:{EMAIL}",
         service_account().replace(".old", ".api")
     );
     let owner = r#"resource "google_service_account" "new" { account_id = "api" }"#;
-    let findings = findings_for("", (&service_account(), owner), (&rows, reader));
+    let findings = findings_for("", (&service_account(), owner), (&state, reader));
     let [finding] = &findings[..] else {
         panic!("{findings:#?}");
     };
@@ -287,20 +313,22 @@ fn help_for_a_recreated_service_account_only_suggests_a_moved_block() {
 }
 
 #[test]
-fn grant_that_moves_off_a_replaced_service_account_constrains_the_apply_order() {
-    let row = format!("google_project_iam_member.m .member=serviceAccount:{EMAIL}");
+fn grant_switched_away_from_a_replaced_service_account_needs_an_apply_order() {
+    let grant = format!("google_project_iam_member.m .member=serviceAccount:{EMAIL}");
     let owner = r#"resource "google_service_account" "old" { account_id = "next" }"#;
     for (member, expected) in [
+        // The grant switches to an account of `b` itself, so `b` can be applied first.
         (
             "${google_service_account.own.email}",
             "Apply stack `b` first",
         ),
+        // The grant switches to the replacement, which only exists once the original is gone.
         ("next@shop-4821.iam.gserviceaccount.com", "No apply order"),
     ] {
-        let user = formatdoc! {r#"
+        let consumer = formatdoc! {r#"
             resource "google_service_account" "own" {{ account_id = "own" }}
             resource "google_project_iam_member" "m" {{ member = "serviceAccount:{member}" }}"#};
-        let findings = findings_for("", (&service_account(), owner), (&row, &user));
+        let findings = findings_for("", (&service_account(), owner), (&grant, &consumer));
         assert!(
             findings[0].text.title.starts_with(expected),
             "{findings:#?}"
@@ -309,7 +337,7 @@ fn grant_that_moves_off_a_replaced_service_account_constrains_the_apply_order() 
 }
 
 #[test]
-fn destroying_the_alias_version_or_container_of_a_data_source_is_reported() {
+fn data_source_is_reported_if_the_version_or_alias_it_reads_is_destroyed() {
     let function = "arn:aws:lambda:eu-west-1:111122223333:function:api";
     let alias = format!("aws_lambda_alias.old arn={function}:live .function_name=api .name=live");
     let secret = "google_secret_manager_secret.old .id=projects/shop-4821/secrets/key";
@@ -322,23 +350,26 @@ fn destroying_the_alias_version_or_container_of_a_data_source_is_reported() {
     let image = "data.aws_ecr_image.d";
     let parameter =
         "aws_ssm_parameter.d arn=arn:aws:ssm:eu-west-1:111122223333:parameter/url .name=/url";
-    let vault = format!("{GROUP}/providers/Microsoft.KeyVault/vaults/v");
+    let vault = format!("{RESOURCE_GROUP}/providers/Microsoft.KeyVault/vaults/v");
     let item = format!("azurerm_key_vault_secret.d .key_vault_id={vault} .name=url");
     // Each case is the object that `a` destroys, the data source in the state of `b`, the data
     // source's arguments, and whether it breaks.
-    for (owner, row, arguments, is_reported) in [
+    for (owner, data_instance, arguments, is_reported) in [
+        // Version 3 is destroyed along with its parameter.
         (
             parameter,
             &*format!("data.{parameter}"),
             r#"name = "/url:3""#,
             true,
         ),
+        // A Key Vault secret is identified by its name and vault.
         (
             &item,
             &format!("data.{item}"),
             &format!("name = \"url\"\nkey_vault_id = \"{vault}\""),
             true,
         ),
+        // A destroyed Lambda alias only matters to a data source that names it.
         (
             &*alias,
             &*read_function,
@@ -346,11 +377,14 @@ fn destroying_the_alias_version_or_container_of_a_data_source_is_reported() {
             true,
         ),
         (&alias, &read_function, r#"function_name = "api""#, false),
+        // The same goes for a destroyed secret version.
         (&version, &access, "secret = \"key\"\nversion = \"2\"", true),
         (&version, &access, r#"secret = "key""#, false),
+        // Destroying a secret or repository destroys the versions or images in it.
         (secret, &access, r#"secret = "key""#, true),
         (secret, &access, r#"secret = "other""#, false),
         (repository, image, r#"repository_name = "api""#, true),
+        // This repository has the same name, but is in another account.
         (
             repository,
             image,
@@ -360,12 +394,12 @@ fn destroying_the_alias_version_or_container_of_a_data_source_is_reported() {
             false,
         ),
     ] {
-        let data_type = row.split('.').nth(1).unwrap();
+        let data_type = data_instance.split('.').nth(1).unwrap();
         let block = formatdoc! {r#"
             data "{data_type}" "d" {{
               {arguments}
             }}"#};
-        let findings = findings_for("", (owner, ""), (row, &block));
+        let findings = findings_for("", (owner, ""), (data_instance, &block));
         let codes = Vec::from_iter(findings.iter().map(|it| it.code));
         let expected: &[_] = if is_reported { &["breaks-reader"] } else { &[] };
         assert_eq!(codes, expected, "{block}");
@@ -382,13 +416,13 @@ fn instance_profile_is_matched_by_name_within_its_account() {
              .iam_instance_profile=web"
         )
     };
-    let again = r#"resource "aws_iam_instance_profile" "new" { name = "web" }"#;
+    let successor = r#"resource "aws_iam_instance_profile" "new" { name = "web" }"#;
     assert_eq!(
         reported_verb((profile, ""), &instance("111122223333")),
         "destroys"
     );
     assert_eq!(
-        reported_verb((profile, again), &instance("111122223333")),
+        reported_verb((profile, successor), &instance("111122223333")),
         ""
     );
     assert_eq!(reported_verb((profile, ""), &instance("444455556666")), "");

@@ -1,6 +1,8 @@
-//! Tests that destroying an object is reported for consumers that aren't in the state yet, or are
-//! recorded under a different address. A *row* is a resource instance in the state, written as one
-//! line.
+//! Tests that stack `a` is warned about destroying an object even if the block that needs it in
+//! stack `b` is new, edited or renamed, so that the state of `b` doesn't show the dependency.
+//!
+//! In the fixtures, `#- path` starts a file. A state has one line per resource: its address, then
+//! attributes written as `arn=…` or `.NAME=…`.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
@@ -10,12 +12,13 @@ use indoc::{formatdoc, indoc};
 
 const BREAKS: &str = "error breaks-reader";
 /// An unrelated resource in the state of `b`, which reveals the stack's account.
-const OWN_ROW: &str = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
-const STREAM: &str = r#"data "aws_kinesis_stream" "s" { name = "jobs" }"#;
+const ACCOUNT_EVIDENCE: &str = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
+/// A data source for the stream that `a` destroys.
+const STREAM_LOOKUP: &str = r#"data "aws_kinesis_stream" "s" { name = "jobs" }"#;
 
-/// Returns stack `a`, which destroys all of its objects, and stack `b`, which has `rows` in its
+/// Returns stack `a`, which destroys all of its objects, and stack `b`, which has `state` in its
 /// state and `blocks` in its configuration.
-fn stacks(rows: &str, blocks: &str) -> Fixture {
+fn stacks(state: &str, blocks: &str) -> Fixture {
     Fixture::new(&formatdoc! {r#"
         #- a/main.tf
         locals {{}}
@@ -33,13 +36,13 @@ fn stacks(rows: &str, blocks: &str) -> Fixture {
         #- b/main.tf
         {blocks}
         #- b/terraform.tfstate
-        {rows}
+        {state}
     "#})
 }
 
 /// Describes the findings for [`stacks`] as `SEVERITY CODE`, or returns "" if there are none.
-fn outcome(rows: &str, blocks: &str) -> String {
-    let findings = run_without_data_loss(&stacks(rows, blocks).snapshot(), &Default::default());
+fn outcome(state: &str, blocks: &str) -> String {
+    let findings = run_without_data_loss(&stacks(state, blocks).snapshot(), &Default::default());
     findings
         .iter()
         .map(|it| format!("{} {}", it.severity.as_str(), it.code))
@@ -70,26 +73,31 @@ fn unapplied_data_source_is_reported_if_its_name_and_account_match() {
             "arn:aws:ssm:eu-west-1:111122223333:parameter/db",
         ),
     ] {
-        for (suffix, more, expected) in [
+        for (suffix, meta_argument, expected) in [
             ("", "", BREAKS),
             ("", "count = 1", BREAKS),
+            // The data source is disabled, or looks up a different name.
             ("", "count = 0", ""),
             ("2", "", ""),
         ] {
             let block = formatdoc! {r#"
                 {header} "x" {{
                   {argument} = "{name}{suffix}"
-                  {more}
+                  {meta_argument}
                 }}"#};
-            assert_eq!(outcome(OWN_ROW, &block), expected, "{block}");
+            assert_eq!(outcome(ACCOUNT_EVIDENCE, &block), expected, "{block}");
         }
     }
 }
 
 #[test]
 fn data_source_in_another_account_or_region_is_not_reported() {
-    assert_eq!(outcome(&OWN_ROW.replace("1111", "4444"), STREAM), "");
-    let far = indoc! {r#"
+    // The state shows that `b` is in another account.
+    assert_eq!(
+        outcome(&ACCOUNT_EVIDENCE.replace("1111", "4444"), STREAM_LOOKUP),
+        ""
+    );
+    let in_other_region = indoc! {r#"
         provider "aws" {
           alias  = "far"
           region = "us-east-1"
@@ -98,47 +106,59 @@ fn data_source_in_another_account_or_region_is_not_reported() {
           provider = aws.far
           name     = "jobs"
         }"#};
-    let old = "data.aws_kinesis_stream.old arn=arn:aws:kinesis:eu-west-1:111122223333:stream/jobs";
-    assert_eq!(outcome(old, far), "");
-    assert_eq!(outcome(old, STREAM), BREAKS);
+    // An earlier lookup shows that `b` is in the stream's account, so only the region decides.
+    let previous_lookup =
+        "data.aws_kinesis_stream.old arn=arn:aws:kinesis:eu-west-1:111122223333:stream/jobs";
+    assert_eq!(outcome(previous_lookup, in_other_region), "");
+    assert_eq!(outcome(previous_lookup, STREAM_LOOKUP), BREAKS);
 }
 
 #[test]
 fn edited_data_source_is_assumed_to_stay_in_its_previous_account() {
     for (account, expected) in [("111122223333", BREAKS), ("444455556666", "")] {
-        let row = format!(
+        // The data source used to read a stream called `other` in this account.
+        let instance = format!(
             "data.aws_kinesis_stream.s arn=arn:aws:kinesis:eu-west-1:{account}:stream/other"
         );
-        assert_eq!(outcome(&row, STREAM), expected);
+        assert_eq!(outcome(&instance, STREAM_LOOKUP), expected);
     }
 }
 
 #[test]
 fn renaming_a_data_block_does_not_change_the_finding() {
-    let row = "data.aws_route53_zone.old arn=arn:aws:route53:::hostedzone/Z1 .name=shop.example";
+    let instance =
+        "data.aws_route53_zone.old arn=arn:aws:route53:::hostedzone/Z1 .name=shop.example";
     for (name, expected) in [
         (r#""shop.example""#, BREAKS),
+        // An unknown name may still be that of the destroyed zone.
         ("var.unset", "warning breaks-reader"),
         (r#""blog.example""#, ""),
     ] {
         for label in ["old", "new"] {
             let block = format!(r#"data "aws_route53_zone" "{label}" {{ name = {name} }}"#);
-            assert_eq!(outcome(row, &block), expected, "{block}");
+            assert_eq!(outcome(instance, &block), expected, "{block}");
         }
     }
 }
 
 #[test]
 fn new_bucket_notification_is_reported_if_its_bucket_is_destroyed() {
-    let setting = r#"resource "aws_s3_bucket_notification" "n" { bucket = "logs" }"#;
-    assert_eq!(outcome(OWN_ROW, setting), "warning destroys-parent");
-    assert_eq!(outcome(OWN_ROW, &setting.replace("logs", "other")), "");
+    let notification = r#"resource "aws_s3_bucket_notification" "n" { bucket = "logs" }"#;
+    assert_eq!(
+        outcome(ACCOUNT_EVIDENCE, notification),
+        "warning destroys-parent"
+    );
+    assert_eq!(
+        outcome(ACCOUNT_EVIDENCE, &notification.replace("logs", "other")),
+        ""
+    );
+    // Nothing is reported if `a` recreates the bucket under the same name.
     let successor = r#"resource "aws_s3_bucket" "new" { bucket = "logs" }"#;
     assert_eq!(
         outcome(
-            OWN_ROW,
+            ACCOUNT_EVIDENCE,
             &formatdoc! {"
-                {setting}
+                {notification}
                 #- a/new.tf
                 {successor}"}
         ),
@@ -147,15 +167,15 @@ fn new_bucket_notification_is_reported_if_its_bucket_is_destroyed() {
 }
 
 #[test]
-fn an_edit_of_the_reader_updates_the_finding() {
-    let fixture = stacks(OWN_ROW, "");
+fn related_location_follows_the_data_source_as_it_is_edited() {
+    let fixture = stacks(ACCOUNT_EVIDENCE, "");
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
     // Each step is the text of `b/main.tf`, and the byte offset of the data source that the finding
     // should point to.
     for (text, offset) in [
-        (STREAM, Some(0)),
-        (&format!("\n{STREAM}"), Some(1)),
+        (STREAM_LOOKUP, Some(0)),
+        (&format!("\n{STREAM_LOOKUP}"), Some(1)),
         ("", None),
     ] {
         workspace.open_document(&fixture.path("b/main.tf"), Source::new(text));

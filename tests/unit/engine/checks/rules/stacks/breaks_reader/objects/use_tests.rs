@@ -1,6 +1,8 @@
 //! Tests for `breaks-reader` when stack `a` destroys an object that stack `b` *uses*, meaning that
-//! the object's ID appears in one of its resources. A *row* is a resource instance in the state,
-//! written as one line. See [`expand`] for the abbreviations in the fixtures.
+//! the object's ID appears in one of its resources. An expected outcome of `""` means no finding.
+//!
+//! A state has one line per resource: its address, then attributes written as `arn=…`, `.NAME=…`
+//! or, for a list, `.NAME[]=…`. `#- path` starts a file, and [`expand`] lists the abbreviations.
 
 mod edited_users;
 
@@ -13,13 +15,16 @@ use gantrycd_identity::find_ids;
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
+/// The state line of the subnet that `a` destroys in most tests.
 const SUBNET: &str = "aws_subnet.s arn=EC2:subnet/subnet-OLD .id=subnet-OLD";
+/// The state line of an EC2 server in `b` that runs in [`SUBNET`].
 const SERVER: &str =
     "aws_spot_instance_request.web arn=EC2:instance/i-0123456789abcdef0 .subnet_id=subnet-OLD";
 const USES: &str = "warning: The next apply destroys a subnet that stack `b` uses";
+/// Like [`USES`], but only informational.
 const NOTE: &str = "information: The next apply destroys a subnet that stack `b` uses";
 /// The [`outcome`] when `b` stops using the object, so that it only needs to be applied first.
-const WAITS: &str = "b first";
+const APPLY_B_FIRST: &str = "b first";
 
 /// Expands the abbreviations in a fixture: `'` is a double quote, `EC2` is the start of an ARN, and
 /// `OLD` and `NEW` are the digits of two different IDs.
@@ -54,13 +59,17 @@ fn titles<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> String {
     titles.collect()
 }
 
-/// Returns the [`titles`], followed by [`WAITS`] if the right apply order resolves a conflict.
+/// Returns the [`titles`], followed by [`APPLY_B_FIRST`] if the right apply order resolves a
+/// conflict.
 fn outcome(fixture: &Fixture) -> String {
     let snapshot = fixture.snapshot();
     let conflicts = shared_keys(&snapshot.claims);
     let mut conflicts = conflicts.flat_map(|key| find_conflicts(&snapshot, &key));
-    let waits = conflicts.any(|it| it.subject != ConflictSubject::State && it.is_resolved());
-    titles(&checks::run(&snapshot, &Default::default())) + if waits { WAITS } else { "" }
+    // A conflict over an object is "resolved" if the consumer's own next apply ends it.
+    let needs_apply_order =
+        conflicts.any(|it| it.subject != ConflictSubject::State && it.is_resolved());
+    titles(&checks::run(&snapshot, &Default::default()))
+        + if needs_apply_order { APPLY_B_FIRST } else { "" }
 }
 
 fn findings(fixture: &Fixture) -> Vec<Finding> {
@@ -79,16 +88,20 @@ fn server(body: &str) -> String {
 fn id_in_the_state_is_reported_until_the_configuration_stops_using_it() {
     let default = |id| format!("variable 'subnet' {{ default = 'subnet-{id}' }}\n");
     for (b, expected) in [
+        // The argument still is, or may be, the ID in the state.
         (server("subnet_id = 'subnet-OLD'"), USES),
         (server("subnet_id = sensitive('subnet-OLD')"), USES),
         (server("subnet_id = data.aws_ssm_parameter.p.value"), USES),
-        (server("subnet_id = 'subnet-NEW'"), WAITS),
-        (server("subnet_id = 'subnet-OLD'\ncount = 0"), WAITS),
-        (String::new(), WAITS),
+        // The server moves to another subnet, is disabled or is deleted.
+        (server("subnet_id = 'subnet-NEW'"), APPLY_B_FIRST),
+        (server("subnet_id = 'subnet-OLD'\ncount = 0"), APPLY_B_FIRST),
+        (String::new(), APPLY_B_FIRST),
         // When the argument is omitted, the provider keeps the server in its current subnet.
         (server(""), USES),
+        // A pipeline may override a default, so even a new one doesn't prove that the server moves.
         (default("OLD") + &server("subnet_id = var.subnet"), USES),
         (default("NEW") + &server("subnet_id = var.subnet"), USES),
+        // Ignoring changes to this argument lowers the severity, but ignoring another doesn't.
         (
             server("subnet_id = 'subnet-NEW'\nlifecycle { ignore_changes = [subnet_id] }"),
             NOTE,
@@ -97,6 +110,7 @@ fn id_in_the_state_is_reported_until_the_configuration_stops_using_it() {
             server("subnet_id = 'subnet-OLD'\nlifecycle { ignore_changes = [ami] }"),
             USES,
         ),
+        // The server leaves the state, but keeps running in the subnet.
         (
             indoc! {"
                 removed {
@@ -106,6 +120,7 @@ fn id_in_the_state_is_reported_until_the_configuration_stops_using_it() {
             .into(),
             USES,
         ),
+        // An ignore comment turns off dependency detection for the block.
         (
             format!(
                 "# {}\n{}",
@@ -124,16 +139,16 @@ fn id_in_the_state_is_reported_until_the_configuration_stops_using_it() {
 }
 
 #[test]
-fn deleting_or_changing_the_argument_ends_the_use_unless_it_is_an_alias() {
+fn log_group_that_stops_using_a_destroyed_key_only_needs_to_be_applied_first() {
     let key = "aws_kms_key.k arn=arn:aws:kms:eu-west-1:111122223333:key/1234";
     let logs = "aws_cloudwatch_log_group.l .kms_key_id=arn:aws:kms:eu-west-1:111122223333:key/1234";
     let uses = "warning: The next apply destroys a key that stack `b` uses";
     for (body, expected) in [
-        ("", WAITS),
-        ("kms_key_id = null", WAITS),
+        ("", APPLY_B_FIRST),
+        ("kms_key_id = null", APPLY_B_FIRST),
         (
             "kms_key_id = 'arn:aws:kms:eu-west-1:111122223333:key/5678'",
-            WAITS,
+            APPLY_B_FIRST,
         ),
         // The alias may refer to the key whose ARN is in the state.
         ("kms_key_id = 'alias/logs'", uses),
@@ -149,7 +164,7 @@ fn deleting_or_changing_the_argument_ends_the_use_unless_it_is_an_alias() {
 #[test]
 fn message_names_the_unknown_argument_without_revealing_the_id() {
     let remote = "module 'app' { source = 'org/app/aws' }";
-    for (row, b, expected) in [
+    for (instance, b, expected) in [
         (
             SERVER.into(),
             server("subnet_id = var.x"),
@@ -161,7 +176,7 @@ fn message_names_the_unknown_argument_without_revealing_the_id() {
             "`module.app` is not installed",
         ),
     ] {
-        let found = findings(&stacks((SUBNET, ""), (&row, &b)));
+        let found = findings(&stacks((SUBNET, ""), (&instance, &b)));
         assert_eq!(titles(&found), USES);
         let notes = found[0].message();
         assert!(
@@ -170,13 +185,13 @@ fn message_names_the_unknown_argument_without_revealing_the_id() {
         );
         assert!(
             !format!("{found:?}").contains("0aaaa"),
-            "the id may be sensitive in b"
+            "the ID must not be shown, since it may be sensitive in `b`"
         );
     }
 }
 
 #[test]
-fn pointing_a_data_source_elsewhere_ends_the_use_of_its_old_result() {
+fn consumer_of_a_redirected_data_source_only_needs_to_be_applied_first() {
     let arn = "arn:aws:sns:eu-west-1:111122223333:sales";
     let topic = format!("aws_sns_topic.t arn={arn}");
     let state = format!("data.{topic}\naws_cloudwatch_metric_alarm.a .alarm_actions[]={arn}");
@@ -185,7 +200,7 @@ fn pointing_a_data_source_elsewhere_ends_the_use_of_its_old_result() {
             "sales",
             "error: The next apply destroys a topic that stack `b` reads",
         ),
-        ("orders", WAITS),
+        ("orders", APPLY_B_FIRST),
     ] {
         let b = formatdoc! {"
             data 'aws_sns_topic' 't' {{ name = '{name}' }}
@@ -202,6 +217,7 @@ fn consumer_is_reported_only_if_the_arn_may_no_longer_exist() {
     let b = "resource 'aws_ecs_task_definition' 't' { execution_role_arn = var.role }";
     let uses = "warning: The next apply destroys a role that stack `b` uses";
     for (a, expected) in [
+        // The role is kept, recreated with the same ARN, or only dropped from the state.
         ("resource 'aws_iam_role' 'r' { name = 'run' }", ""),
         ("resource 'aws_iam_role' 'new' { name = 'run' }", ""),
         (
@@ -212,6 +228,7 @@ fn consumer_is_reported_only_if_the_arn_may_no_longer_exist() {
                 }"},
             "",
         ),
+        // The name and path are part of the ARN, and an unknown name may differ.
         ("resource 'aws_iam_role' 'r' { name = 'other' }", uses),
         (
             indoc! {"
@@ -228,6 +245,7 @@ fn consumer_is_reported_only_if_the_arn_may_no_longer_exist() {
     ] {
         assert_eq!(outcome(&stacks((&role, a), (&task, b))), expected, "{a}");
     }
+    // For a renamed role, the help advises adding the new one before removing the old one.
     let renamed = "resource 'aws_iam_role' 'r' { name = 'other' }";
     let help = findings(&stacks((&role, renamed), (&task, b)))[0]
         .text
@@ -246,20 +264,20 @@ fn recreating_a_policy_is_reported_if_a_consumer_blocks_its_deletion() {
     let arn = "arn:aws:iam::111122223333:policy/limit";
     let policy = format!("aws_iam_policy.p arn={arn}");
     let kept = "resource 'aws_iam_policy' 'p' { name = 'limit' }";
-    let again = "resource 'aws_iam_policy' 'new' { name = 'limit' }";
+    let recreated = "resource 'aws_iam_policy' 'new' { name = 'limit' }";
     let uses = "warning: The next apply destroys a policy that stack `b` uses";
     // A policy can't be deleted while it's a permissions boundary, whereas a parameter only stores
     // its ARN.
-    for (a, user, attribute, expected) in [
+    for (a, consumer, attribute, expected) in [
         (kept, "aws_iam_role", "permissions_boundary", ""),
-        (again, "aws_iam_role", "permissions_boundary", uses),
-        (again, "aws_ssm_parameter", "insecure_value", ""),
+        (recreated, "aws_iam_role", "permissions_boundary", uses),
+        (recreated, "aws_ssm_parameter", "insecure_value", ""),
         ("", "aws_ssm_parameter", "insecure_value", uses),
     ] {
-        let state = format!("{user}.u .{attribute}={arn}");
-        let b = format!("resource '{user}' 'u' {{ {attribute} = '{arn}' }}");
+        let state = format!("{consumer}.u .{attribute}={arn}");
+        let b = format!("resource '{consumer}' 'u' {{ {attribute} = '{arn}' }}");
         let found = outcome(&stacks((&policy, a), (&state, &b)));
-        assert_eq!(found, expected, "{a} {user}");
+        assert_eq!(found, expected, "{a} {consumer}");
     }
 }
 
@@ -291,26 +309,29 @@ fn access_to_a_destroyed_bucket_is_a_warning_and_a_destroyed_ami_is_a_note() {
         );
         assert_eq!(outcome(&stacks((bucket, ""), (&policy, b))), expected);
     }
-    // A running server keeps working without its image.
+    // A running server keeps working without its image, so the finding predicts no damage.
     let image = "aws_ami.i arn=arn:aws:ec2:eu-west-1::image/ami-OLD .id=ami-OLD";
-    let user = (
+    let consumer = (
         "aws_spot_instance_request.web .ami=ami-OLD",
         &*server("ami = 'ami-OLD'"),
     );
-    let found = findings(&stacks((image, ""), user));
+    let found = findings(&stacks((image, ""), consumer));
     assert!(titles(&found).starts_with("information"), "{found:?}");
     assert_eq!(found[0].harm(), None);
-    assert_eq!(outcome(&stacks((image, ""), (user.0, ""))), "");
+    // If `b` deletes the server, not even an apply order is needed.
+    assert_eq!(outcome(&stacks((image, ""), (consumer.0, ""))), "");
 }
 
 #[test]
-fn note_about_mere_access_is_omitted_if_another_resource_uses_the_object() {
+fn only_grants_access_note_is_omitted_if_another_resource_uses_the_topic() {
     let arn = "arn:aws:sns:eu-west-1:111122223333:logs";
     let topic = format!("aws_sns_topic.t arn={arn}");
     let policy = format!("aws_iam_role_policy.p .policy={{'Effect':'Allow','Resource':'{arn}'}}");
     let b = indoc! {"
         resource 'aws_iam_role_policy' 'p' { policy = var.policy }
         resource 'aws_flow_log' 'f' { log_destination = var.bucket }"};
+    // The policy always grants access to the topic. In the second case, a flow log also writes to
+    // it.
     for (log, has_note) in [("none", true), (arn, false)] {
         let state = format!("{policy}\naws_flow_log.f .log_destination={log}");
         let notes = findings(&stacks((&topic, ""), (&state, b)))[0]
@@ -346,13 +367,15 @@ fn computed_attribute_is_a_use_only_if_the_configuration_sets_it() {
     }
 }
 
-/// A realm is a tag that distinguishes objects with the same ID, for example in separate emulators.
+/// A *realm* is a tag that distinguishes objects with the same ID, for example in separate
+/// emulators. In a state line, `realm=` sets it.
 #[test]
 fn ids_match_only_within_a_realm_and_short_ids_only_within_a_region() {
-    let far = SERVER.replace("EC2", "arn:aws:ec2:us-east-1:111122223333");
-    let short = |row: &str| row.replace("OLD", "0123abcd");
-    let emulated = |row: &str| row.replace("EC2", "arn:aws:ec2:eu-west-1:000000000000");
-    for (owner, user, expected) in [
+    let in_other_region = SERVER.replace("EC2", "arn:aws:ec2:us-east-1:111122223333");
+    let with_short_id = |instance: &str| instance.replace("OLD", "0123abcd");
+    let emulated = |instance: &str| instance.replace("EC2", "arn:aws:ec2:eu-west-1:000000000000");
+    for (owner, consumer, expected) in [
+        // The subnet and the server must be in the same realm.
         (format!("{SUBNET} realm=dev"), SERVER.into(), ""),
         (SUBNET.into(), format!("{SERVER} realm=dev"), ""),
         (
@@ -360,24 +383,28 @@ fn ids_match_only_within_a_realm_and_short_ids_only_within_a_region() {
             format!("{SERVER} realm=dev"),
             USES,
         ),
-        (SUBNET.into(), far.clone(), USES),
-        (short(SUBNET), short(&far), ""),
-        (short(SUBNET), short(SERVER), USES),
+        // A 17-digit ID is globally unique, but an old 8-digit ID is only unique in its region.
+        (SUBNET.into(), in_other_region.clone(), USES),
+        (with_short_id(SUBNET), with_short_id(&in_other_region), ""),
+        (with_short_id(SUBNET), with_short_id(SERVER), USES),
+        // The all-zero account belongs to an emulator, and the stacks may each have their own.
         (emulated(SUBNET), emulated(SERVER), ""),
+        // The subnet has opted out, by setting gantrycd's identity tag to `null`.
         (format!("{SUBNET} id=null"), SERVER.into(), ""),
         // Both stacks manage the subnet, so the loss is reported as a duplicate instead.
         (SUBNET.into(), format!("{SERVER}\n{SUBNET}"), ""),
     ] {
+        // Give the block the same realm as its state, so that the next apply doesn't change it.
         let tags = "tags = { 'gantrycd:resource-identity-realm' = 'dev' }";
-        let tags = if user.contains("realm") { tags } else { "" };
+        let tags = if consumer.contains("realm") { tags } else { "" };
         let b = server(&format!("subnet_id = var.subnet\n{tags}"));
-        let found = findings(&stacks((&owner, ""), (&user, &b)));
-        assert_eq!(titles(&found), expected, "{owner}\n{user}");
+        let found = findings(&stacks((&owner, ""), (&consumer, &b)));
+        assert_eq!(titles(&found), expected, "{owner}\n{consumer}");
     }
 }
 
 #[test]
-fn id_in_the_configuration_is_reported_without_the_consumers_state() {
+fn id_in_the_configuration_is_reported_even_if_the_consumer_has_no_state() {
     let owner = formatdoc! {"
         #- a/terraform.tfstate
         {SUBNET}
@@ -407,11 +434,13 @@ fn id_in_the_configuration_is_reported_without_the_consumers_state() {
                 }"}),
             USES,
         ),
+        // Another ID, a disabled resource, a tag and an instance key aren't uses of the subnet.
         (server("subnet_id = 'subnet-NEW'"), ""),
         (server("subnet_id = 'subnet-OLD'\ncount = 0"), ""),
         (server("tags = { Old = 'subnet-OLD' }"), ""),
         (server("for_each = toset(['subnet-OLD'])"), ""),
     ] {
+        // A remote backend means that `b` may have a state which we haven't fetched.
         let backend = indoc! {"
             terraform {
               backend 's3' {}
@@ -435,7 +464,7 @@ fn consumer_whose_directory_was_deleted_is_only_a_note() {
     // Only the cached state of `b` remains, which stores hashes of the IDs that it refers to.
     let mut hashes = Vec::new();
     find_ids(&expand("subnet-OLD"), &mut |id, _| hashes.push(id));
-    let row = format!(
+    let instance = format!(
         "{{'address': 'aws_spot_instance_request.web', 'provider': \
          'registry.terraform.io/hashicorp/aws', 'attributes': {{}}, 'mentions': [{{'hash': '{}', \
          'attribute': 'subnet_id'}}]}}",
@@ -447,7 +476,7 @@ fn consumer_whose_directory_was_deleted_is_only_a_note() {
         #- a/main.tf
         locals {{}}
         #- .gantrycd/state/b.json
-        {{'version': 1, 'name': 'b', 'cached_at': 1, 'facts': ['mentions'], 'resources': [{row}]}}
+        {{'version': 1, 'name': 'b', 'cached_at': 1, 'facts': ['mentions'], 'resources': [{instance}]}}
     "}));
     assert_eq!(titles(&findings(&fixture)), NOTE);
 }
@@ -463,6 +492,7 @@ fn subscription_is_matched_to_its_topic_by_a_sensitive_arn() {
     );
     let b =
         "resource 'aws_sns_topic_subscription' 's' { topic_arn = data.aws_ssm_parameter.p.value }";
+    // Renaming the topic from `sales` replaces it, which destroys the subscription inside it.
     for (name, expected) in [("orders", &["destroys-parent"][..]), ("sales", &[])] {
         let a = format!("resource 'aws_sns_topic' 't' {{ name = '{name}' }}");
         let found = findings(&stacks(
@@ -509,11 +539,13 @@ fn one_finding_lists_consumers_by_data_source_and_by_id() {
     assert_eq!(found[0].text.related[1].message, note);
 }
 
+/// A *link* records that a resource in one stack refers to an object in another.
 #[test]
 fn same_link_is_found_from_the_owner_and_from_the_consumer() {
     let kept = (SUBNET, "resource 'aws_subnet' 's' {}");
     let snapshot = stacks(kept, (SERVER, &server("subnet_id = var.x"))).snapshot();
-    let [owner, user] = ["a", "b"].map(|name| RowRef {
+    // The first resource in each state: the subnet and the server.
+    let [owner, consumer] = ["a", "b"].map(|name| RowRef {
         stack: snapshot.stack_id(name).unwrap(),
         row: 0.into(),
     });
@@ -524,15 +556,17 @@ fn same_link_is_found_from_the_owner_and_from_the_consumer() {
     let links = all_links(claims, configured);
     assert_eq!(
         Vec::from_iter(links.iter().map(|it| (it.owner.row(), it.user.row()))),
-        [(Some(owner), Some(user))]
+        [(Some(owner), Some(consumer))]
     );
+    // The link leads to the subnet, and starts in `b` but not in `a`.
     assert_eq!(links_to_row(claims, owner, configured), links);
-    assert_eq!(links_from(claims, &[user.stack], configured), links);
+    assert_eq!(links_from(claims, &[consumer.stack], configured), links);
     assert_eq!(links_from(claims, &[owner.stack], configured), []);
 }
 
 #[test]
 fn an_edit_in_either_stack_updates_the_finding() {
+    // The subnet is recorded with and without its ARN.
     for (owner, block) in [
         (SUBNET, "resource 'aws_subnet' 's' {}"),
         (
@@ -545,6 +579,7 @@ fn an_edit_in_either_stack_updates_the_finding() {
         let mut findings =
             CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
         let new = "resource 'aws_spot_instance_request' 'new' { subnet_id = 'subnet-OLD' }";
+        // The edits accumulate, starting with the deletion of the subnet's block.
         for (path, text, expected) in [
             ("a/main.tf", "locals {}", USES),
             ("b/main.tf", &server("subnet_id = 'subnet-NEW'"), ""),

@@ -1,6 +1,10 @@
-//! Tests that an edited consumer is still considered to use an object, unless the edit provably
-//! points it at a different one. Stack `a` destroys the object, so a consumer that moves away only
-//! gets an `apply-order` finding, while any other gets `breaks-reader` or `destroys-parent`.
+//! Tests that an edited resource in stack `b` is still considered to use an object that stack `a`
+//! destroys, unless the edit provably points it at a different one. If it does, the only finding is
+//! `apply-order`, since `b` must be applied first. Otherwise it's `breaks-reader` or
+//! `destroys-parent`.
+//!
+//! `stacks` takes the state and configuration of `a`, then those of `b`. A state has one line per
+//! resource: its address, then `arn=…`, `.NAME=…` or, for a list, `.NAME[]=…`.
 
 use gantrycd_checks as checks;
 use gantrycd_checks::Finding;
@@ -10,7 +14,7 @@ use serde_json::json;
 
 use super::{findings, stacks};
 
-const TOPICS: &str = "arn:aws:sns:eu-west-1:111122223333";
+const ARN_PREFIX: &str = "arn:aws:sns:eu-west-1:111122223333";
 /// The blocks in stack `b` that an edited argument can refer to.
 const SOURCES: &str = indoc! {r#"
     provider "aws" {
@@ -25,24 +29,24 @@ const SOURCES: &str = indoc! {r#"
 "#};
 
 /// Returns stack `a`, which destroys the topic `sales`, and stack `b`, which has deleted its data
-/// source for that topic. The consumer in `b` is `row` in the state and `block` in the
+/// source for that topic. The consumer in `b` is `instance` in the state and `block` in the
 /// configuration.
-fn with_user(row: &str, block: &str) -> Fixture {
+fn with_consumer(instance: &str, block: &str) -> Fixture {
     let state = formatdoc! {"
-        {row}
-        data.aws_sns_topic.applied arn={TOPICS}:orders
-        data.aws_sns_topic.old arn={TOPICS}:sales"};
+        {instance}
+        data.aws_sns_topic.applied arn={ARN_PREFIX}:orders
+        data.aws_sns_topic.old arn={ARN_PREFIX}:sales"};
     stacks(
-        (&format!("aws_sns_topic.t arn={TOPICS}:sales"), ""),
+        (&format!("aws_sns_topic.t arn={ARN_PREFIX}:sales"), ""),
         (&state, &format!("{SOURCES}{block}")),
     )
 }
 
-/// Like [`with_user`], for an alarm that notified `sales` and now has `actions` as its
+/// Like [`with_consumer`], for an alarm that notified `sales` and now has `actions` as its
 /// `alarm_actions`.
 fn with_alarm(actions: &str) -> Fixture {
-    with_user(
-        &format!("aws_cloudwatch_metric_alarm.a .alarm_actions[]={TOPICS}:sales"),
+    with_consumer(
+        &format!("aws_cloudwatch_metric_alarm.a .alarm_actions[]={ARN_PREFIX}:sales"),
         &format!(r#"resource "aws_cloudwatch_metric_alarm" "a" {{ alarm_actions = {actions} }}"#),
     )
 }
@@ -52,20 +56,23 @@ fn codes(findings: &[Finding]) -> Vec<&str> {
 }
 
 #[test]
-fn unknown_argument_ends_the_use_only_if_it_refers_to_another_object() {
+fn edited_alarm_is_reported_as_broken_unless_it_certainly_uses_another_topic() {
     for (actions, expected) in [
+        // Even where the ARN isn't known yet, these clearly refer to other topics.
         ("[data.aws_sns_topic.applied.arn]", "apply-order"),
         ("[data.aws_sns_topic.new.arn]", "apply-order"),
         ("compact([aws_sns_topic.own.arn])", "apply-order"),
+        // An unknown value may still be the ARN of `sales`.
         ("[var.unset]", "breaks-reader"),
         ("[terraform_data.copy.output]", "breaks-reader"),
         ("[aws_sns_topic.own.arn, var.unset]", "breaks-reader"),
+        // These refer to another topic, but still produce the ARN of `sales`.
         (
             r#"[replace(aws_sns_topic.own.arn, "own", "sales")]"#,
             "breaks-reader",
         ),
         (
-            &format!(r#"compact([aws_sns_topic.own.arn, "{TOPICS}:sales"])"#),
+            &format!(r#"compact([aws_sns_topic.own.arn, "{ARN_PREFIX}:sales"])"#),
             "breaks-reader",
         ),
     ] {
@@ -78,8 +85,10 @@ fn unknown_argument_ends_the_use_only_if_it_refers_to_another_object() {
 }
 
 #[test]
-fn unknown_value_in_a_plan_ends_the_use_only_if_it_refers_to_a_new_resource() {
-    let before = json!({ "alarm_actions": [format!("{TOPICS}:sales")] });
+fn alarm_with_unknown_planned_actions_is_broken_unless_they_name_a_new_topic() {
+    // The plan for `b` creates the topic `own`, and sets the alarm's actions to an unknown value.
+    let before = json!({ "alarm_actions": [format!("{ARN_PREFIX}:sales")] });
+    // Builds a resource for the plan's JSON, with `content` under `key`.
     let entry = |resource_type: &str, name: &str, key: &str, content| {
         json!({
             "address": format!("{resource_type}.{name}"), "mode": "managed", "type": resource_type,
@@ -99,6 +108,7 @@ fn unknown_value_in_a_plan_ends_the_use_only_if_it_refers_to_a_new_resource() {
         ("[terraform_data.copy.output]", "breaks-reader"),
     ] {
         let snapshot = with_alarm(actions).snapshot_with_plan("b", &plan);
+        // Make sure that `b`, the second stack, accepted the plan instead of predicting its own.
         assert!(snapshot.stacks.plan_at(1).plan.is_some());
         assert_eq!(
             codes(&checks::run(&snapshot, &Default::default())),
@@ -113,10 +123,11 @@ fn subscription_pointed_at_another_topic_only_needs_an_apply_order() {
         ("data.aws_sns_topic.applied.arn", "apply-order"),
         ("data.aws_sns_topic.new.arn", "apply-order"),
         ("aws_sns_topic.own.arn", "apply-order"),
+        // The subscription may still belong to `sales`, and would be destroyed with it.
         ("var.unset", "destroys-parent"),
     ] {
-        let fixture = with_user(
-            &format!("aws_sns_topic_subscription.s .topic_arn={TOPICS}:sales"),
+        let fixture = with_consumer(
+            &format!("aws_sns_topic_subscription.s .topic_arn={ARN_PREFIX}:sales"),
             &format!(r#"resource "aws_sns_topic_subscription" "s" {{ topic_arn = {topic} }}"#),
         );
         assert_eq!(codes(&findings(&fixture)), [expected], "{topic}");
@@ -127,9 +138,11 @@ fn subscription_pointed_at_another_topic_only_needs_an_apply_order() {
 fn short_subnetwork_name_still_refers_to_the_self_link_in_the_state() {
     let id = "projects/shop-prod/regions/europe-west1/subnetworks/apps";
     let owner = format!("google_compute_subnetwork.s .id={id}");
+    // Each consumer is a resource type, and the attribute that holds the subnetwork's URL in its
+    // state.
     let nested = ("google_compute_instance", "network_interface.subnetwork");
     let plain = ("google_compute_forwarding_rule", "subnetwork");
-    for ((user, attribute), body, expected) in [
+    for ((consumer_type, attribute), body, expected) in [
         (
             nested,
             r#"network_interface { subnetwork = "apps" }"#,
@@ -140,6 +153,7 @@ fn short_subnetwork_name_still_refers_to_the_self_link_in_the_state() {
             r#"network_interface { subnetwork = "europe-west1/apps" }"#,
             "breaks-reader",
         ),
+        // Here `apps` names a network, and the subnetwork is a different one.
         (
             nested,
             indoc! {r#"
@@ -152,9 +166,10 @@ fn short_subnetwork_name_still_refers_to_the_self_link_in_the_state() {
         (plain, r#"subnetwork = "apps""#, "breaks-reader"),
         (plain, r#"subnetwork = "web""#, "apply-order"),
     ] {
-        let state = format!("{user}.u .{attribute}=https://www.googleapis.com/compute/v1/{id}");
+        let state =
+            format!("{consumer_type}.u .{attribute}=https://www.googleapis.com/compute/v1/{id}");
         let block = formatdoc! {r#"
-            resource "{user}" "u" {{
+            resource "{consumer_type}" "u" {{
               {body}
             }}"#};
         assert_eq!(
