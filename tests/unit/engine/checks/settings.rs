@@ -1,5 +1,10 @@
 //! Tests how the settings in `gantrycd.hcl` and in the editor change a check's severity, exclude
 //! files and set variables.
+//!
+//! `check` asserts that a fixture has exactly the findings marked with
+//! `^^^ code: part of the message`, and none if it has no marks. `#- path` starts a file. A
+//! severity may precede the code. `check_with` also takes the editor's settings. `workspace-file`
+//! is the code for a mistake in `gantrycd.hcl`.
 
 use gantrycd_base::text::Source;
 use gantrycd_checks::{CHECK_CODES, Severity};
@@ -8,8 +13,9 @@ use gantrycd_support::fixture::{Fixture, check, check_with};
 use indoc::{formatdoc, indoc};
 use serde_json::json;
 
-/// Builds a fixture in which two stacks manage the same bucket. `settings` is the content of
-/// `gantrycd.hcl`, and `marks` is the `^^^` line expected in each stack, or `""` for no finding.
+/// Builds a fixture in which the states of `live/a` and `sandbox/deep/b` contain the same bucket.
+/// `settings` is the content of `gantrycd.hcl`, and `marks` is the `^^^` line expected in each of
+/// the two stacks, or `""` for no finding.
 fn duplicate(settings: &str, marks: [&str; 2]) -> String {
     let [a, b] = marks;
     formatdoc! {r#"
@@ -50,7 +56,7 @@ fn half_typed_check_name_does_not_change_the_effective_settings() {
 
 #[test]
 fn configured_severity_overrides_the_default() {
-    let check_set = |value: &str, mark: &str| {
+    let check_severity = |value: &str, mark: &str| {
         let settings = formatdoc! {"
             checks {{
               duplicate-identity = {value}
@@ -58,18 +64,18 @@ fn configured_severity_overrides_the_default() {
         check(&duplicate(&settings, [mark, mark]));
     };
     check(&duplicate("", [ERROR, ERROR]));
-    check_set("\"hint\"", HINT);
-    check_set("\"information\"", &HINT.replace("hint", "information"));
-    check_set("\"warning\"", WARNING);
-    check_set("\"error\"", ERROR);
-    check_set("\"off\"", "");
-    check_set(r#"{ severity = "off" }"#, "");
-    check_set(r#"{ "severity" = "warning", exclude = [] }"#, WARNING);
-    check_set("null", ERROR);
+    check_severity("\"hint\"", HINT);
+    check_severity("\"information\"", &HINT.replace("hint", "information"));
+    check_severity("\"warning\"", WARNING);
+    check_severity("\"error\"", ERROR);
+    check_severity("\"off\"", "");
+    check_severity(r#"{ severity = "off" }"#, "");
+    check_severity(r#"{ "severity" = "warning", exclude = [] }"#, WARNING);
+    check_severity("null", ERROR);
 }
 
 #[test]
-fn excluded_files_have_no_findings_but_take_part_in_duplicates() {
+fn excluding_a_file_hides_only_its_own_side_of_a_duplicate() {
     let check_exclude = |globs: &str, marks: [&str; 2]| {
         let settings = formatdoc! {"
             checks {{
@@ -86,6 +92,7 @@ fn excluded_files_have_no_findings_but_take_part_in_duplicates() {
     check_exclude("\"sandbox/*\"", [ERROR, ERROR]);
     check_exclude("\"sandbox\"", [ERROR, ERROR]);
     check_exclude("\"*\"", [ERROR, ERROR]);
+    // A glob must match from the start of the path.
     check_exclude("\"andbox/**\"", [ERROR, ERROR]);
 }
 
@@ -111,6 +118,7 @@ fn valid_settings_still_apply_next_to_invalid_ones() {
     ));
 }
 
+/// The severity comes from the second block, and `exclude` from the first. The third is invalid.
 #[test]
 fn last_valid_checks_block_takes_precedence() {
     check(&duplicate(
@@ -150,6 +158,7 @@ fn editor_settings_override_the_file_key_by_key() {
         ["", ERROR],
     );
     check_override(json!("off"), ["", ""]);
+    // Editor settings that say nothing about this check leave the file's in effect.
     check_override(json!({}), [HINT, ""]);
     check_override(json!(null), [HINT, ""]);
     let other = json!({ "checks": { "syntax": "off" } });
@@ -159,19 +168,19 @@ fn editor_settings_override_the_file_key_by_key() {
 
 #[test]
 fn configured_severity_cannot_raise_a_finding_that_the_next_apply_resolves() {
-    let text = |severity: &str, shown: &str| {
+    // `configured` is the severity in the settings, and `shown` is the one expected.
+    let text = |configured: &str, shown: &str| {
         let mark = format!(
             "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ {shown} duplicate-identity: the next apply resolves the \
              duplicate"
         );
         let settings = formatdoc! {r#"
             checks {{
-              duplicate-identity = "{severity}"
+              duplicate-identity = "{configured}"
             }}"#};
-        let text = duplicate(&settings, [&mark, &mark]);
-        let (before, after) = text.split_once("{}").unwrap();
+        // Giving the first bucket its own ID resolves the duplicate once that edit is applied.
         let tags = r#"{ tags = { "gantrycd:resource-identity" = "other" } }"#;
-        [before, tags, after].concat()
+        duplicate(&settings, [&mark, &mark]).replacen("{}", tags, 1)
     };
     check(&text("error", "information"));
     check(&text("warning", "information"));
@@ -180,6 +189,7 @@ fn configured_severity_cannot_raise_a_finding_that_the_next_apply_resolves() {
 
 #[test]
 fn syntax_errors_are_hints_in_editors_by_default() {
+    // Returns the severity of a syntax error on the command line and in the editor.
     let severities = |settings: &str| {
         let text = formatdoc! {"
             #- gantrycd.hcl
@@ -237,14 +247,15 @@ fn unsaved_edits_to_the_settings_file_take_effect() {
 }
 
 #[test]
-fn an_editor_can_set_variables() {
+fn variables_from_the_editor_settings_are_used_in_checks() {
     let editor = json!({ "variables": { "who": "c/d" } });
-    // `a` and `b` are the malformed realms expected in each stack, or `""` for no finding.
+    // `who` is used as a realm tag, which can't contain a slash, so a finding reveals its value.
+    // `a` and `b` are the malformed values expected in each stack, or `""` for no finding.
     let text = |settings: &str, a: &str, b: &str| {
-        let stack = |mark: &str| {
-            let mark = match mark {
+        let stack = |realm: &str| {
+            let mark = match realm {
                 "" => String::new(),
-                realm => {
+                _ => {
                     format!("^^^^^^^^^^^^^^ malformed-realm: The realm evaluates to \"{realm}\"\n")
                 }
             };
@@ -272,9 +283,9 @@ fn an_editor_can_set_variables() {
         &editor,
         &text(r#"variables = { who = "fine" }"#, "c/d", "c/d"),
     );
-    let own = indoc! {r#"
+    let only_for_a = indoc! {r#"
         stack "a" {
           variables = { who = "fine" }
         }"#};
-    check_with(&editor, &text(own, "", "c/d"));
+    check_with(&editor, &text(only_for_a, "", "c/d"));
 }

@@ -1,15 +1,17 @@
-//! Tests how the manual's pages are adapted for display in a terminal or an editor. There is one
-//! for each check, and one for each *recipe*, which is a procedure that findings can refer to.
+//! Tests the pages of the manual that are bundled into the binary. There is one for each check, and
+//! one for each *recipe*, which is a procedure that findings can refer to. `standalone_page`
+//! renders a page for a terminal (`Medium::Report`) or for an editor (`Medium::Editor`).
 
 use gantrycd_checks::steps::Recipe;
 use gantrycd_checks::{ALL, Check, Medium, list_page_names, standalone_page};
 
 #[test]
-fn the_description_leaves_out_the_example_and_the_severity() {
+fn check_description_contains_only_the_summary_and_the_rationale() {
     let check = Check::by_code("bare-null").unwrap();
     let paragraphs = Vec::from_iter(check.description().split("\n\n"));
     assert_eq!(paragraphs.len(), 2, "{paragraphs:?}");
     assert_eq!(paragraphs[0], check.summary());
+    // This is the "Why it matters" section of `docs/checks/bare-null.md`.
     assert!(paragraphs[1].starts_with("Terraform ignores a tag"));
 }
 
@@ -17,17 +19,20 @@ fn the_description_leaves_out_the_example_and_the_severity() {
 fn pages_link_only_to_other_bundled_pages() {
     let names = Vec::from_iter(list_page_names());
     for name in &names {
+        // In a terminal, a page has neither Markdown links nor paths into the repository.
         let printed = standalone_page(name, Medium::Report).unwrap();
         assert!(
             !printed.contains("](") && !printed.contains("docs/"),
             "{printed}"
         );
+        // In an editor, each link has the form `[text](NAME.md)`.
         let linked = standalone_page(name, Medium::Editor).unwrap();
         for link in linked.split("](").skip(1) {
             let (target, _) = link.split_once(".md)").unwrap();
             assert!(names.contains(&target), "{name} links to {target}");
         }
     }
+    // Every check has a page.
     assert!(ALL.iter().all(|check| names.contains(&check.code)));
 }
 
@@ -49,6 +54,8 @@ fn every_recipe_has_its_own_nonempty_page() {
         let (_, body) = page.split_once(&format!("{}\n\n", recipe.title())).unwrap();
         assert!(body.split_whitespace().count() > 20, "{page}");
     }
+    // Several recipes share `docs/guide/special-duplicates.md`. Each one's page includes that
+    // file's introduction, but not the other recipes.
     let page = standalone_page("between-workspaces", Medium::Report).unwrap();
     assert!(page.contains("First choose the owner") && !page.contains("Inside a shared module"));
 }

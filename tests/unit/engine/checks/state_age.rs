@@ -1,4 +1,6 @@
-//! Tests that findings and hovers mention when cached state is older than `states.max_age_days`.
+//! Tests that findings and hovers mention when *cached state*, the copy that `gantrycd-ls refresh`
+//! saves, is older than the setting `states.max_age_days`. In a fixture, `#- path` starts a file
+//! and `$0` is the cursor.
 
 use gantrycd_checks::{read_editor_settings, run};
 use gantrycd_inputs::settings::Settings;
@@ -6,12 +8,14 @@ use gantrycd_support::fixture::{Fixture, hover};
 use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
 
-const DAY: u64 = 24 * 60 * 60;
+const MINUTE: u64 = 60;
+const DAY: u64 = 24 * 60 * MINUTE;
 
-/// Returns a stack with a bucket, whose state was cached `age_seconds` ago.
+/// Returns a stack whose state was cached `age_seconds` ago. All such stacks manage the same
+/// bucket.
 fn stack(name: &str, age_seconds: u64) -> String {
     let now = std::time::SystemTime::UNIX_EPOCH.elapsed().unwrap();
-    let inventory = json!({
+    let cached_state = json!({
         "version": 1, "name": name, "cached_at": now.as_secs() - age_seconds,
         "resources": [{
             "address": "aws_s3_bucket.b",
@@ -21,17 +25,18 @@ fn stack(name: &str, age_seconds: u64) -> String {
     });
     formatdoc! {r#"
         #- .gantrycd/state/{name}.json
-        {inventory}
+        {cached_state}
         #- {name}/main.tf
         resource "aws_s3_bucket" "b" {{}}
     "#}
 }
 
 /// Returns the note about old state on a duplicate between stacks `a` and `b`, or `""` if there is
-/// none. `ago` is the age of each state in seconds, and `settings` the content of `gantrycd.hcl`.
-fn age_note(ago: [u64; 2], settings: &str, editor: &Value) -> String {
+/// none. `ages` is the age of each state in seconds, `settings` is the content of `gantrycd.hcl`,
+/// and `editor` holds the editor's settings.
+fn age_note(ages: [u64; 2], settings: &str, editor: &Value) -> String {
     let file = format!("#- gantrycd.hcl\n{settings}\n");
-    let text = [file, stack("a", ago[0]), stack("b", ago[1])].concat();
+    let text = [file, stack("a", ages[0]), stack("b", ages[1])].concat();
     let (editor, problems) = read_editor_settings(editor);
     assert!(problems.is_empty(), "{problems:#?}");
     let findings = run(&Fixture::new(&text).snapshot(), &editor);
@@ -41,6 +46,7 @@ fn age_note(ago: [u64; 2], settings: &str, editor: &Value) -> String {
         note.unwrap_or_default()
     });
     let notes: Vec<_> = notes.collect();
+    // The duplicate is reported in both stacks, with the same note.
     assert_eq!(notes[0], notes[1]);
     notes[0].to_owned()
 }
@@ -52,29 +58,37 @@ const ONE_WEEK_LIMIT: &str = indoc! {"
 
 #[test]
 fn finding_names_the_stacks_whose_cached_state_is_too_old() {
-    let none = json!({});
-    assert_eq!(age_note([0, 7 * DAY - 60], ONE_WEEK_LIMIT, &none), "");
+    let no_editor_settings = json!({});
     assert_eq!(
-        age_note([0, 8 * DAY + 60], ONE_WEEK_LIMIT, &none),
+        age_note([0, 7 * DAY - MINUTE], ONE_WEEK_LIMIT, &no_editor_settings),
+        ""
+    );
+    assert_eq!(
+        age_note([0, 8 * DAY + MINUTE], ONE_WEEK_LIMIT, &no_editor_settings),
         "the cached state of stack `b` is 8 days old"
     );
     assert_eq!(
-        age_note([9 * DAY + 60, 8 * DAY], ONE_WEEK_LIMIT, &none),
+        age_note(
+            [9 * DAY + MINUTE, 8 * DAY],
+            ONE_WEEK_LIMIT,
+            &no_editor_settings
+        ),
         "the cached state of stacks `a` and `b` is up to 9 days old"
     );
-    assert_eq!(age_note([9 * DAY, 8 * DAY], "", &none), "");
+    // The same ages aren't mentioned without the setting, or with a higher limit.
+    assert_eq!(age_note([9 * DAY, 8 * DAY], "", &no_editor_settings), "");
     let month = indoc! {"
         states {
           max_age_days = 30
         }"};
-    assert_eq!(age_note([9 * DAY, 8 * DAY], month, &none), "");
+    assert_eq!(age_note([9 * DAY, 8 * DAY], month, &no_editor_settings), "");
 }
 
 #[test]
-fn editor_limit_overrides_workspace_file() {
+fn max_age_in_the_editor_settings_overrides_the_one_in_the_settings_file() {
     let editor = |days: u64| json!({ "states": { "max_age_days": days } });
     assert_eq!(
-        age_note([0, 2 * DAY + 60], ONE_WEEK_LIMIT, &editor(1)),
+        age_note([0, 2 * DAY + MINUTE], ONE_WEEK_LIMIT, &editor(1)),
         "the cached state of stack `b` is 2 days old"
     );
     assert_eq!(age_note([0, 20 * DAY], ONE_WEEK_LIMIT, &editor(30)), "");
@@ -84,6 +98,7 @@ fn editor_limit_overrides_workspace_file() {
 fn findings_that_do_not_depend_on_state_omit_its_age() {
     let text = [
         format!("#- gantrycd.hcl\n{ONE_WEEK_LIMIT}\n"),
+        // `é` is not a valid realm, which is evident from the configuration alone.
         stack("a", 30 * DAY).replace(
             "\"b\" {}",
             "\"b\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \"é\" }\n}",
@@ -100,15 +115,15 @@ fn findings_that_do_not_depend_on_state_omit_its_age() {
 
 #[test]
 fn hover_shows_the_age_of_the_state() {
-    let hover = |ago| {
+    let hover_title = |age| {
         let text = formatdoc! {"
             #- gantrycd.hcl
             {ONE_WEEK_LIMIT}
-            {}", stack("a", ago)};
+            {}", stack("a", age)};
         let text = text.replace("resource \"aws", "$0resource \"aws");
         let hover = hover(&text).unwrap();
         hover.lines().next().unwrap().to_owned()
     };
-    assert!(hover(3 * DAY + 60).ends_with("cached 3 days ago)"));
-    assert!(hover(8 * DAY + 60).ends_with("cached 8 days ago, older than 7 days)"));
+    assert!(hover_title(3 * DAY + MINUTE).ends_with("cached 3 days ago)"));
+    assert!(hover_title(8 * DAY + MINUTE).ends_with("cached 8 days ago, older than 7 days)"));
 }

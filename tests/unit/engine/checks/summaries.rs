@@ -1,4 +1,8 @@
 //! Tests that the editor groups all breaking changes caused by one edit into a single diagnostic.
+//! The configuration in each fixture has been edited, while the state still has the old values.
+//!
+//! `#- path` starts a file. A state lists one resource per line, as its address and attributes
+//! (`.NAME=VALUE` or `arn=VALUE`), and outputs as `output.NAME=JSON`.
 
 use gantrycd_base::text::Span;
 use gantrycd_checks as checks;
@@ -32,7 +36,7 @@ const NETWORK: &str = indoc! {r#"
 
 /// Returns the state of stack `net`, and four stacks that use its VPC or subnets. `module` is the
 /// prefix of the resource addresses in that state.
-fn users_and_state(module: &str) -> String {
+fn state_and_consumers(module: &str) -> String {
     let mut text = formatdoc! {"
         #- net/terraform.tfstate
         {module}aws_vpc.main arn={ARN}:vpc/vpc-0a0a0a0a .id=vpc-0a0a0a0a .cidr_block=10.0.0.0/16
@@ -62,15 +66,16 @@ fn root_network(range: &str) -> String {
     format!(
         "#- net/main.tf\n{}{}",
         NETWORK.replace("RANGE", range),
-        users_and_state("")
+        state_and_consumers("")
     )
 }
 
-/// Builds a fixture in which `net` passes `range` to a module in `directory`. `call` is the
-/// `source` line of the module call.
-fn called_network(range: &str, call: &str, directory: &str) -> String {
+/// Builds a fixture in which `net` passes `range` to a module in `directory` that declares the
+/// network. `call` is the `source` line of the module call.
+fn module_network(range: &str, call: &str, directory: &str) -> String {
+    // The conditional means that the value has to be traced through more than a plain reference.
     let network = NETWORK.replace("RANGE", "var.is_pooled ? null : var.range");
-    let users = users_and_state("module.vpc.");
+    let consumers = state_and_consumers("module.vpc.");
     formatdoc! {r#"
         #- net/main.tf
         module "vpc" {{
@@ -80,7 +85,7 @@ fn called_network(range: &str, call: &str, directory: &str) -> String {
         #- {directory}/main.tf
         variable "range" {{}}
         variable "is_pooled" {{ default = false }}
-        {network}{users}"#}
+        {network}{consumers}"#}
 }
 
 /// Returns each diagnostic as `SEVERITY FILE <UNDERLINED TEXT>`, followed by the lines of its
@@ -101,8 +106,8 @@ fn diagnostics(text: &str) -> Vec<Vec<String>> {
     all
 }
 
-/// Returns only the first line of each of the [`diagnostics`].
-fn places(text: &str) -> Vec<String> {
+/// Returns only `SEVERITY FILE <UNDERLINED TEXT>` for each of the [`diagnostics`].
+fn locations(text: &str) -> Vec<String> {
     diagnostics(text)
         .into_iter()
         .map(|mut lines| lines.remove(0))
@@ -111,7 +116,8 @@ fn places(text: &str) -> Vec<String> {
 
 #[test]
 fn changed_vpc_cidr_is_one_diagnostic_that_counts_the_affected_stacks() {
-    assert_eq!(places(&root_network(r#""10.0.0.0/16""#)), [""; 0]);
+    // The range in the state causes no diagnostic.
+    assert_eq!(locations(&root_network(r#""10.0.0.0/16""#)), [""; 0]);
     let [lines] = &diagnostics(&root_network(r#""10.9.0.0/16""#))[..] else {
         panic!("expected one diagnostic");
     };
@@ -124,6 +130,7 @@ fn changed_vpc_cidr_is_one_diagnostic_that_counts_the_affected_stacks() {
         reason.contains("`cidr_block`") && reason.contains("fails halfway"),
         "{reason}"
     );
+    // The help refers to the manual's procedure for applying such an edit.
     assert!(
         help.contains(&gantrycd_checks::steps::Recipe::AppliedEdit.title()),
         "{help}"
@@ -136,6 +143,7 @@ fn suppress_action_covers_all_findings_in_a_grouped_diagnostic() {
     let (snapshot, path) = (fixture.snapshot(), fixture.path("net/main.tf"));
     let findings = CheckRunner::new(&snapshot, &Settings::default());
     let in_file = show_file(&findings, &path);
+    // The cursor is inside the VPC's `cidr_block` argument.
     let cursor = Span::empty_at(NETWORK.find("_block = RANGE").unwrap());
     let actions = gantrycd_views::ide::actions(&snapshot, &in_file, cursor, &[]);
     let fix = &actions.last().unwrap().fix;
@@ -151,26 +159,28 @@ fn suppress_action_covers_all_findings_in_a_grouped_diagnostic() {
     assert_eq!(checks::run(&fixture.snapshot(), &Settings::default()), []);
 }
 
+/// The resource's own argument only receives a hint, in case that is what the user edited.
 #[test]
 fn grouped_diagnostic_is_shown_at_the_local_or_module_argument_that_changed() {
     let local =
         root_network("local.range") + "#- net/values.tf\nlocals { range = \"10.9.0.0/16\" }\n";
     assert_eq!(
-        places(&local),
+        locations(&local),
         [
             "hint net/main.tf <cidr_block = local.range>",
             "warning net/values.tf <10.9.0.0/16>"
         ]
     );
-    let called = called_network(r#""10.9.0.0/16""#, r#"source = "../vpc""#, "vpc");
-    let found = places(&called);
+    let called = module_network(r#""10.9.0.0/16""#, r#"source = "../vpc""#, "vpc");
+    let found = locations(&called);
     assert_eq!(found[0], "warning net/main.tf <10.9.0.0/16>");
     assert!(
         matches!(&found[1..], [only] if only.starts_with("hint vpc/main.tf <cidr_block")),
         "{found:?}"
     );
 
-    let installed = called_network(
+    // A downloaded module isn't the user's code, so it receives no hint.
+    let installed = module_network(
         r#""10.9.0.0/16""#,
         r#"source = "acme/vpc/aws""#,
         "net/.terraform/modules/vpc",
@@ -178,15 +188,16 @@ fn grouped_diagnostic_is_shown_at_the_local_or_module_argument_that_changed() {
         #- net/.terraform/modules/modules.json
         {"Modules": [{"Key": "vpc", "Source": "registry.terraform.io/acme/vpc/aws", "Version": "1.0.0", "Dir": ".terraform/modules/vpc"}]}
     "#};
-    assert_eq!(places(&installed), ["warning net/main.tf <10.9.0.0/16>"]);
+    assert_eq!(locations(&installed), ["warning net/main.tf <10.9.0.0/16>"]);
 }
 
 #[test]
 fn separately_edited_subnets_of_an_unchanged_vpc_are_not_grouped() {
+    // Changes the ranges of both subnets.
     let text = root_network(r#""10.0.0.0/16""#)
         .replace("8, 1)", "8, 7)")
         .replace("\"10.0.2.0", "\"10.0.8.0");
-    let found = places(&text);
+    let found = locations(&text);
     assert_eq!(found.len(), 2, "{found:?}");
 }
 
@@ -196,15 +207,17 @@ fn allow_comment_at_the_cause_suppresses_all_its_findings_and_no_others() {
     let count =
         |text: &str| checks::run(&Fixture::new(text).snapshot(), &Settings::default()).len();
     let root = root_network(r#""10.9.0.0/16""#);
-    let called = called_network(r#""10.9.0.0/16""#, r#"source = "../vpc""#, "vpc");
+    let called = module_network(r#""10.9.0.0/16""#, r#"source = "../vpc""#, "vpc");
     // Each case puts the comment above `line`, and expects that many of the three findings to
     // remain.
     for (text, line, expected) in [
         (&root, "  cidr_block = \"10.9", 0),
         (&root, r#"resource "aws_vpc""#, 0),
+        // On a subnet, the comment only covers that subnet's finding.
         (&root, r#"resource "aws_subnet" "fixed""#, 2),
         (&called, "  range = ", 0),
         (&called, r#"module "vpc""#, 0),
+        // `source` isn't the cause.
         (&called, "  source = ", 3),
     ] {
         assert_eq!(count(text), 3);
@@ -217,26 +230,27 @@ fn allow_comment_at_the_cause_suppresses_all_its_findings_and_no_others() {
 }
 
 /// Builds a fixture in which stack `a` has the configuration `code`, and the topics `shop-one` and
-/// `shop-two` in its state under the prefix `module`. `b` reads the first, and `c` the second.
+/// `shop-two` in its state. `module` is the prefix of their addresses. Stack `b` reads the first
+/// topic, and `c` the second.
 fn topics(code: &str, module: &str) -> String {
     let mut text = formatdoc! {"
         #- a/main.tf
         {BACKEND}{code}
         #- a/terraform.tfstate
     "};
-    let row = |name| {
+    let state_line = |name| {
         format!(
             "aws_sns_topic.{name} arn=arn:aws:sns:eu-west-1:111122223333:shop-{name} \
              .name=shop-{name}\n"
         )
     };
-    text += &format!("{module}{}{module}{}", row("one"), row("two"));
+    text += &format!("{module}{}{module}{}", state_line("one"), state_line("two"));
     for (stack, name) in [("b", "one"), ("c", "two")] {
         text += &formatdoc! {r#"
             #- {stack}/main.tf
             data "aws_sns_topic" "{name}" {{ name = "shop-{name}" }}
             #- {stack}/terraform.tfstate
-            data.{}"#, row(name)};
+            data.{}"#, state_line(name)};
     }
     text
 }
@@ -259,14 +273,15 @@ fn local_that_renames_several_objects_is_reported_once() {
         ]
     );
 
-    // If another local holds the old value, the edits may have been to the resources instead.
+    // If another local holds the old value, the resources may have been edited to use `prefix`
+    // instead. Both are then marked, in addition to the local.
     let code = blocks.concat()
         + indoc! {r#"
             locals {
               prefix = "market"
               old = "shop"
             }"#};
-    assert_eq!(places(&topics(&code, "")).len(), 3);
+    assert_eq!(locations(&topics(&code, "")).len(), 3);
 }
 
 #[test]
@@ -281,7 +296,8 @@ fn deleted_module_call_is_one_diagnostic_but_two_deleted_resources_are_two() {
         found[0].last().unwrap(),
         "help: before you apply this, update stacks `b` and `c` to stop using these objects"
     );
-    assert_eq!(places(&topics("", "")).len(), 2);
+    // If the topics were in the root module, deleting them took two edits.
+    assert_eq!(locations(&topics("", "")).len(), 2);
 }
 
 /// Builds a fixture in which `a` has a bucket for each name in `values`, and sets its output `arns`
@@ -315,19 +331,20 @@ fn buckets(values: &str, output: &str) -> String {
 
 #[test]
 fn an_output_that_loses_a_key_is_reported_at_the_edited_value() {
+    // Removing `tickets` from the variable file also removes that key from the output.
     let output = "{ for key, it in aws_s3_bucket.all : key => it.arn }";
     let found = diagnostics(&buckets(r#"["photos"]"#, output));
-    let loud = Vec::from_iter(found.iter().filter(|lines| !lines[0].starts_with("hint")));
-    assert_eq!(loud.len(), 1, "{found:#?}");
-    assert_eq!(loud[0][0], "error a/terraform.tfvars <buckets>");
+    let non_hints = Vec::from_iter(found.iter().filter(|lines| !lines[0].starts_with("hint")));
+    assert_eq!(non_hints.len(), 1, "{found:#?}");
+    assert_eq!(non_hints[0][0], "error a/terraform.tfvars <buckets>");
     assert!(
-        loud[0][2].contains(r#"`arns` in stack `a` loses the key "tickets""#),
+        non_hints[0][2].contains(r#"`arns` in stack `a` loses the key "tickets""#),
         "{found:#?}"
     );
 
     // The variable file is not to blame for an edit of the output.
     let renamed = output.replace("key =>", "upper(key) =>");
-    let found = places(&buckets(r#"["photos", "tickets"]"#, &renamed));
+    let found = locations(&buckets(r#"["photos", "tickets"]"#, &renamed));
     assert!(
         found.contains(&r#"error a/outputs.tf <output "arns">"#.to_owned()),
         "{found:?}"
@@ -335,13 +352,14 @@ fn an_output_that_loses_a_key_is_reported_at_the_edited_value() {
 }
 
 #[test]
-fn data_loss_is_reported_within_one_stack_and_can_be_raised_to_an_error() {
-    let table = |code: &str, row: &str| {
+fn replacing_a_table_is_a_data_loss_note_that_settings_can_raise_to_an_error() {
+    // Builds a stack with the configuration `code`, whose state has a table with the hash key `id`.
+    let table = |code: &str, state_flag: &str| {
         formatdoc! {"
             #- a/main.tf
             {BACKEND}{code}
             #- a/terraform.tfstate
-            aws_dynamodb_table.t arn=arn:aws:dynamodb:eu-west-1:111122223333:table/t .name=t .hash_key=id {row}
+            aws_dynamodb_table.t arn=arn:aws:dynamodb:eu-west-1:111122223333:table/t .name=t .hash_key=id {state_flag}
         "}
     };
     let block = |more: &str| {
@@ -373,7 +391,7 @@ fn data_loss_is_reported_within_one_stack_and_can_be_raised_to_an_error() {
           lifecycle { destroy = false }
         }"};
     // None of these is known to destroy the current table.
-    for (code, row) in [
+    for (code, state_flag) in [
         (block(r#"hash_key = "id""#), ""),
         (block("hash_key = var.unknown"), ""),
         (
@@ -381,8 +399,9 @@ fn data_loss_is_reported_within_one_stack_and_can_be_raised_to_an_error() {
             "",
         ),
         (forget.to_owned(), ""),
+        // A deposed object is the leftover of an earlier replacement.
         (String::new(), "deposed=abcd1234"),
     ] {
-        assert_eq!(places(&table(&code, row)), [""; 0], "{code}");
+        assert_eq!(locations(&table(&code, state_flag)), [""; 0], "{code}");
     }
 }

@@ -1,5 +1,12 @@
-//! Tests for edge cases that users have reported against similar linters: where a suppression
-//! comment may appear, and unusual ways of setting tags.
+//! Tests for edge cases that users have reported against similar linters: where an ignore comment
+//! may appear, and unusual ways of setting tags. A *realm* is a tag that tells apart objects with
+//! the same ID, for example in separate emulators. It can't contain `/` or `é`.
+//!
+//! `check` asserts that a fixture has exactly the findings marked with
+//! `^^^ code: part of the message`, and none if it has no marks. `#- path` starts a file.
+//! `check_action` applies the quick fix at the cursor `$0` whose title contains the given text, and
+//! compares the resulting file. A state lists one resource per line, as its address and attributes,
+//! where `realm=` sets the realm tag and `untaggable` omits all tag attributes.
 
 use gantrycd_support::fixture::{actions, check, check_action, check_without_data_loss};
 use indoc::{formatdoc, indoc};
@@ -16,6 +23,7 @@ fn duplicate_buckets(block: &str) -> String {
     "}
 }
 
+/// The text of the comment that excludes a resource from duplicate detection.
 const IGNORE: &str = "gantrycd:resource-identity: ignore=true";
 
 #[test]
@@ -38,21 +46,20 @@ fn ignore_comment_works_next_to_the_comments_of_other_linters() {
                 "{comments}resource \"aws_s3_bucket\" \"x\" {{}}\n"
             )));
         }
-        check(&duplicate_buckets(
-            &formatdoc! {r#"
-                {other} {IGNORE}
-                resource "aws_s3_bucket" "x" {{}}
-            "#}
-            .replace(
-                "*/ gantrycd:resource-identity: ignore=true",
-                &format!("{IGNORE} */"),
-            ),
-        ));
+        // Both directives can also share one comment.
+        let combined = match other.strip_suffix("*/") {
+            Some(unclosed) => format!("{unclosed}{IGNORE} */"),
+            None => format!("{other} {IGNORE}"),
+        };
+        check(&duplicate_buckets(&formatdoc! {r#"
+            {combined}
+            resource "aws_s3_bucket" "x" {{}}
+        "#}));
     }
 }
 
 #[test]
-fn ignore_comment_works_on_the_header_in_the_body_and_within_prose() {
+fn ignore_comment_works_above_or_inside_its_resource_block() {
     for block in [
         format!("resource \"aws_s3_bucket\" \"x\" {{ # {IGNORE}\n}}\n"),
         formatdoc! {r#"
@@ -94,23 +101,27 @@ fn ignore_directive_has_no_effect_in_strings_or_misplaced_comments() {
     let header = r#"resource "aws_s3_bucket" "x" {"#;
     // The finding underlines the header without its trailing ` {`.
     let mark = format!("{} duplicate-identity", "^".repeat(header.len() - 2));
-    for (before, body, mark_below) in [
-        ("", format!("  bucket = \"# {IGNORE}\"\n"), ""),
-        ("", format!("  bucket = <<EOT\n# {IGNORE}\nEOT\n"), ""),
-        (
-            "",
-            format!("  bucket = \"${{lower(\"# {IGNORE}\")}}\"\n"),
-            "",
-        ),
-        (
-            "",
-            format!("  tags = {{\n    # {IGNORE}\n"),
-            "      ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore\n  }\n",
-        ),
+    for body in [
+        // The directive is in a string, a heredoc or a string within a template.
+        format!(r##"bucket = "# {IGNORE}""##),
+        formatdoc! {"
+            bucket = <<EOT
+            # {IGNORE}
+            EOT"},
+        format!(r##"bucket = "${{lower("# {IGNORE}")}}""##),
+        // The comment is nested inside an argument's value.
+        formatdoc! {"
+            tags = {{
+              # {IGNORE}
+                ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore
+            }}"},
     ] {
-        check_without_data_loss(&duplicate_buckets(&format!(
-            "{before}{header}\n{mark}\n{body}{mark_below}}}\n"
-        )));
+        check_without_data_loss(&duplicate_buckets(&formatdoc! {"
+            {header}
+            {mark}
+              {body}
+            }}
+        "}));
     }
     // The comment belongs to the block on the line before.
     check(&duplicate_buckets(&formatdoc! {r#"
@@ -123,7 +134,7 @@ fn ignore_directive_has_no_effect_in_strings_or_misplaced_comments() {
 }
 
 #[test]
-fn comment_above_a_module_with_for_each_has_no_effect() {
+fn ignore_comment_above_a_local_module_call_is_reported_as_misplaced() {
     check(indoc! {r#"
         #- a/main.tf
         # gantrycd:resource-identity: ignore=true
@@ -144,8 +155,9 @@ fn comment_above_a_module_with_for_each_has_no_effect() {
 
 #[test]
 fn fix_adds_its_comment_before_those_of_other_tools() {
-    let block =
-        |comments: &str, x: &str| format!("{comments}resource \"aws_s3_bucket\" \"{x}\" {{}}\n");
+    let block = |comments: &str, label: &str| {
+        format!("{comments}resource \"aws_s3_bucket\" \"{label}\" {{}}\n")
+    };
     let others = "# checkov:skip=CKV_AWS_18: é\n#tfsec:ignore:all\n";
     let (before, after) = (
         block(others, "x$0"),
@@ -259,6 +271,8 @@ fn null_tag_maps_and_variables_neither_cause_nor_hide_findings() {
     "#});
 }
 
+/// A KMS alias can't have tags, so it's reported for missing out on its provider's realm. That only
+/// applies to `inherits`, because the realm passed to `is_given` is invalid anyway.
 #[test]
 fn default_tags_are_checked_for_aliased_and_inherited_providers() {
     check(indoc! {r#"
@@ -317,7 +331,7 @@ fn unknown_tags_do_not_hide_a_malformed_realm_in_the_same_map() {
 }
 
 #[test]
-fn duplicate_offers_a_data_source_an_ignore_comment_and_an_opt_out_tag() {
+fn duplicate_offers_fixes_that_replace_or_exclude_the_resource() {
     assert_eq!(
         actions(&duplicate_buckets(
             "resource \"aws_s3_bucket\" \"x$0\" {}\n"

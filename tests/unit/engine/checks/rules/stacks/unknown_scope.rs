@@ -1,6 +1,11 @@
-//! Tests for `unknown-scope`, and for how a provider's *scope* (its account, project or
-//! subscription) determines whether resources with the same name collide. The `scopes` setting in
-//! `gantrycd.hcl` gives either the real ID or a *label*, which is any other string.
+//! Tests how a provider's *scope* (its account, project or subscription) determines whether
+//! resources with the same name collide. The `scopes` setting in `gantrycd.hcl` gives either the
+//! real ID or a *label*, which is any other string.
+//!
+//! Equal names are reported as `unknown-scope` while a scope is unknown. In the same scope, they
+//! are a `duplicate-identity`, or a `same-slot` if the name is unique but doesn't determine the
+//! object's ID. In a fixture, `#- path` starts a file, and `^^^ severity code: text` expects a
+//! finding.
 
 mod copies;
 
@@ -35,7 +40,7 @@ fn stack(name: &str, blocks: &[&str]) -> String {
     "}
 }
 
-/// Like [`stack`], with the resource instance `row` in its state.
+/// Like [`stack`], with a state that contains `row`: a resource's address and attributes.
 fn applied(name: &str, blocks: &[&str], row: &str) -> String {
     format!(
         "{}#- {name}/terraform.tfstate\n{row}\n",
@@ -70,7 +75,8 @@ const DUPLICATE: &str = "a duplicate-identity, b duplicate-identity";
 
 #[test]
 fn scopes_setting_decides_whether_equal_names_are_duplicates() {
-    let own = |value: &str| {
+    // Puts all stacks in the account `x`, and then gives `b` the scopes in `value`.
+    let override_in_b = |value: &str| {
         formatdoc! {r#"
             scopes = {{ aws = "x" }}
             stack "b" {{ scopes = {value} }}"#}
@@ -79,18 +85,23 @@ fn scopes_setting_decides_whether_equal_names_are_duplicates() {
         ("", UNKNOWN),
         (r#"scopes = { aws = "111122223333" }"#, DUPLICATE),
         ("scopes = { aws = 111122223333 }", DUPLICATE),
+        // A label can be any string.
         (
             r#"scopes = { aws = "prod: *", kubernetes = "x" }"#,
             DUPLICATE,
         ),
+        // `null` turns off the comparison.
         ("scopes = { aws = null }", ""),
+        // Neither entry covers the default `aws` provider.
         (r#"scopes = { "aws.dns" = "x", google = "x" }"#, UNKNOWN),
         (r#"stack "a" { scopes = { aws = "x" } }"#, "b unknown-scope"),
-        (&own(r#"{ aws = "y" }"#), ""),
-        (&own("{ aws = null }"), ""),
-        (&own(r#"{ google = "y" }"#), DUPLICATE),
+        (&override_in_b(r#"{ aws = "y" }"#), ""),
+        (&override_in_b("{ aws = null }"), ""),
+        // A `stack` block only overrides the providers that it lists.
+        (&override_in_b(r#"{ google = "y" }"#), DUPLICATE),
+        // An exact stack name takes precedence over a later glob.
         (
-            &(own(r#"{ aws = "y" }"#) + "\nstack \"*\" { scopes = { aws = \"z\" } }"),
+            &(override_in_b(r#"{ aws = "y" }"#) + "\nstack \"*\" { scopes = { aws = \"z\" } }"),
             "",
         ),
     ] {
@@ -145,8 +156,9 @@ fn provider_alias_needs_its_own_entry_in_scopes() {
 #[test]
 fn provider_in_a_module_inherits_the_scope_unless_it_sets_credentials() {
     let call = r#"module "m" { source = "../modules/m" }"#;
-    let login = r#"provider "aws" { profile = "other" }"#;
-    for (provider, expected) in [(REGION, "a duplicate-identity"), (login, "")] {
+    let with_credentials = r#"provider "aws" { profile = "other" }"#;
+    // Both stacks share the module's resource block, so the duplicate is only reported once.
+    for (provider, expected) in [(REGION, "a duplicate-identity"), (with_credentials, "")] {
         let files = format!(
             "{}#- modules/m/main.tf\n{provider}\n{POLICY}\n",
             pair(&[call])
@@ -177,16 +189,17 @@ fn stacks_with_different_profiles_or_roles_are_not_reported() {
 }
 
 #[test]
-fn label_resolves_to_the_real_id_that_one_of_its_stacks_reveals() {
+fn stacks_with_the_same_scope_label_share_the_account_known_for_one_of_them() {
     let allowed = r#"provider "aws" { allowed_account_ids = ["111122223333"] }"#;
     let topic_row = "google_pubsub_topic.t .id=projects/shop-prod/topics/sales";
     let settings = r#"scopes = { aws = "PROD", google = "PROD" }"#;
-    for (owner, block) in [
+    // Stack `a` reveals its real account or project, through its state or its provider block.
+    for (a, block) in [
         (applied("a", &[POLICY], POLICY_ROW), POLICY),
         (stack("a", &[allowed, POLICY]), POLICY),
         (applied("a", &[TOPIC], topic_row), TOPIC),
     ] {
-        let files = owner + &stack("b", &[block]);
+        let files = a + &stack("b", &[block]);
         assert_eq!(findings(&files, ""), "b unknown-scope", "{files}");
         assert_eq!(findings(&files, settings), DUPLICATE, "{files}");
     }
@@ -194,28 +207,33 @@ fn label_resolves_to_the_real_id_that_one_of_its_stacks_reveals() {
 
 #[test]
 fn scopes_setting_that_contradicts_the_state_is_reported() {
+    // The states of `a` and `b` are in different accounts.
     let other_row = POLICY_ROW.replace("1111", "9999");
-    let (one, other) = (
+    let (applied_a, applied_b) = (
         applied("a", &[POLICY], POLICY_ROW),
         applied("b", &[POLICY], &other_row),
     );
     let unapplied = stack("b", &[POLICY]);
     check(&formatdoc! {r#"
-        {one}{unapplied}
+        {applied_a}{unapplied}
         #- gantrycd.hcl
         scopes = {{ aws = "444455556666" }}
                          ^^^^^^^^^^^^^^ warning workspace-file: Stack `a` uses a different account: `111122223333`
     "#});
+    // One label can't stand for both accounts.
     let third = stack("c", &[POLICY]);
     check(&formatdoc! {r#"
-        {one}{other}{third}
+        {applied_a}{applied_b}{third}
         #- gantrycd.hcl
         stack "*" {{
           scopes = {{ aws = "prod" }}
                            ^^^^^^ warning workspace-file: stack `a` uses `111122223333`, but stack `b` uses `999922223333`
         }}
     "#});
-    assert_eq!(findings(&one, r#"scopes = { aws = "111122223333" }"#), "");
+    assert_eq!(
+        findings(&applied_a, r#"scopes = { aws = "111122223333" }"#),
+        ""
+    );
 }
 
 #[test]
@@ -227,6 +245,7 @@ fn aws_caller_identity_evaluates_to_an_account_id_but_never_to_a_label() {
         findings(&pair(&[bucket]), r#"scopes = { aws = "prod" }"#),
         ""
     );
+    // Only a real ID makes the bucket names known, and therefore comparable.
     let id = r#"scopes = { aws = "111122223333" }"#;
     assert_eq!(findings(&pair(&[bucket]), id), DUPLICATE);
 }
@@ -234,7 +253,7 @@ fn aws_caller_identity_evaluates_to_an_account_id_but_never_to_a_label() {
 /// A stack without a backend or state may be an example that is never deployed, so its duplicates
 /// are only notes. Giving it a scope in a `stack` block marks it as deployed.
 #[test]
-fn scope_in_a_stack_block_raises_a_tentative_duplicate_to_an_error() {
+fn duplicate_in_undeployed_stacks_is_an_error_once_a_stack_block_sets_their_scope() {
     let files = formatdoc! {"
         #- a/main.tf
         {POLICY}
@@ -254,14 +273,17 @@ fn scope_in_a_stack_block_raises_a_tentative_duplicate_to_an_error() {
     }
 }
 
+/// The policy's name comes from `variables` in `gantrycd.hcl`, so the duplicate would go undetected
+/// if a fix overrode that setting.
 #[test]
-fn both_fixes_resolve_the_finding_without_overriding_other_settings() {
+fn fixes_that_set_scopes_preserve_the_other_settings() {
     let policy = indoc! {r#"
         variable "name" {}
         resource "aws_iam_policy" "p" { name = var.name }"#};
     let values = r#"variables = { name = "uploads" }"#;
-    let owner = applied("a", &[POLICY], POLICY_ROW);
-    for files in [pair(&[policy]), owner + &stack("b", &[policy])] {
+    let applied_a = applied("a", &[POLICY], POLICY_ROW);
+    for files in [pair(&[policy]), applied_a + &stack("b", &[policy])] {
+        // The fixes have to work with each of these layouts of `gantrycd.hcl`.
         for settings in [
             format!(r#"stack "*" {{ {values} }}"#),
             formatdoc! {r#"
@@ -288,9 +310,9 @@ fn both_fixes_resolve_the_finding_without_overriding_other_settings() {
 }
 
 #[test]
-fn same_name_twice_in_one_stack_is_reported_without_a_scope() {
+fn same_name_twice_in_one_stack_is_a_duplicate_even_if_the_account_is_unknown() {
     // Whether two resources of type `kind`, with the bodies `one` and `other`, are duplicates.
-    let twice = |kind: &str, one: &str, other: &str| {
+    let are_duplicates = |kind: &str, one: &str, other: &str| {
         let blocks = [("x", one), ("y", other)];
         let blocks = blocks.map(|(name, body)| {
             formatdoc! {r#"
@@ -311,7 +333,7 @@ fn same_name_twice_in_one_stack_is_reported_without_a_scope() {
         );
         !found.is_empty()
     };
-    let same = |kind: &str, body: &str| twice(kind, body, body);
+    let copies_are_duplicates = |kind: &str, body: &str| are_duplicates(kind, body, body);
     let name = r#"name = "uploads""#;
     for kind in [
         "aws_iam_policy",
@@ -320,24 +342,35 @@ fn same_name_twice_in_one_stack_is_reported_without_a_scope() {
         "google_pubsub_topic",
         "azurerm_resource_group",
     ] {
-        assert!(same(kind, name), "{kind}");
-        assert!(same(kind, r#"name = "${var.team}-uploads""#), "{kind}");
-        assert!(same(kind, "name = var.team"), "{kind}");
-        assert!(!twice(kind, name, r#"name = "other""#), "{kind}");
+        assert!(copies_are_duplicates(kind, name), "{kind}");
+        // The variable is unknown, but has the same value in both blocks.
+        assert!(
+            copies_are_duplicates(kind, r#"name = "${var.team}-uploads""#),
+            "{kind}"
+        );
+        assert!(copies_are_duplicates(kind, "name = var.team"), "{kind}");
+        assert!(!are_duplicates(kind, name, r#"name = "other""#), "{kind}");
     }
     for body in [
+        // Each call returns a different value.
         r#"name = "x-${uuid()}""#,
+        // If the name is null, the provider generates a unique one.
         "name = var.optional",
         r#"name = var.team == "" ? null : "x""#,
+        // `count.index` belongs to each block, so equal expressions prove nothing.
         "count = 1\nname = \"${var.team}-${count.index}\"",
+        // There may be no instances.
         "count = length(var.team)\nname = \"x\"",
+        // The provider appends a unique suffix.
         r#"name_prefix = "x""#,
+        // This tag opts out of duplicate detection.
         indoc! {r#"
             name = "x"
             tags = { "gantrycd:resource-identity" = "null" }"#},
     ] {
-        assert!(!same("aws_iam_policy", body), "{body}");
+        assert!(!copies_are_duplicates("aws_iam_policy", body), "{body}");
     }
+    // The second resource may be in another account, region or project.
     for (kind, other) in [
         ("aws_iam_policy", "provider = aws.other"),
         ("aws_sqs_queue", r#"region = "eu-west-1""#),
@@ -345,12 +378,15 @@ fn same_name_twice_in_one_stack_is_reported_without_a_scope() {
         ("google_pubsub_topic", r#"project = "shop-prod""#),
         ("google_pubsub_topic", "project = var.team"),
     ] {
-        assert!(!twice(kind, name, &format!("{name}\n{other}")), "{other}");
+        assert!(
+            !are_duplicates(kind, name, &format!("{name}\n{other}")),
+            "{other}"
+        );
     }
 }
 
 #[test]
-fn same_expression_in_two_module_calls_is_a_duplicate_only_with_equal_inputs() {
+fn module_called_twice_creates_a_duplicate_only_if_its_arguments_are_equal() {
     let call = |name: &str, team: &str| {
         formatdoc! {r#"
             module "{name}" {{
@@ -392,6 +428,7 @@ fn globally_unique_azure_names_conflict_without_a_known_subscription() {
             slot,
         ),
         ("azurerm_key_vault", "azurerm_key_vault", "", slot),
+        // Web apps and function apps share one namespace, unlike storage accounts and vaults.
         (
             "azurerm_linux_web_app",
             "azurerm_windows_function_app",
@@ -399,6 +436,7 @@ fn globally_unique_azure_names_conflict_without_a_known_subscription() {
             slot,
         ),
         ("azurerm_storage_account", "azurerm_key_vault", "", ""),
+        // Azure China is a separate cloud with its own names.
         (
             "azurerm_storage_account",
             "azurerm_storage_account",
@@ -409,6 +447,7 @@ fn globally_unique_azure_names_conflict_without_a_known_subscription() {
         let files = stack("a", &[&block(one, "a")]) + &stack("b", &[&block(other, "b"), provider]);
         assert_eq!(findings(&files, ""), expected, "{one} {other}");
     }
+    // If `a` has already created the account, only the newcomer `b` is reported.
     let row = "azurerm_storage_account.x .id=/subscriptions/11111111-2222-3333-4444-555555555555\
                /resourceGroups/a/providers/Microsoft.Storage/storageAccounts/shoplogs";
     let [one, other] = ["a", "b"].map(|group| block("azurerm_storage_account", group));

@@ -1,6 +1,11 @@
-//! Tests for `bare-null`, which reports a gantrycd tag whose value is `null`. To opt out of
-//! duplicate detection, the identity tag must be the string `"null"` instead. In a fixture, `#-
-//! path` starts a file, `^^^` marks an expected finding and `$0` is the cursor.
+//! Tests for `bare-null`, which reports a gantrycd tag whose value is `null`, because Terraform
+//! drops such a tag. To opt out of duplicate detection, the identity tag must be the string
+//! `"null"`. The realm tag, which tells apart objects with the same ID, needs a name.
+//!
+//! `check` asserts that a fixture has exactly the findings marked with
+//! `^^^ code: part of the message`, and none if it has no marks. `#- path` starts a file.
+//! `check_action` applies the quick fix at the cursor `$0` whose title contains the given text, and
+//! compares the resulting file.
 
 use gantrycd_support::fixture::{Fixture, actions, check, check_action};
 use indoc::{formatdoc, indoc};
@@ -66,7 +71,7 @@ fn null_tag_is_reported_in_json_configuration() {
 }
 
 #[test]
-fn silent_if_the_null_is_not_a_literal_or_the_tag_is_not_read() {
+fn null_is_not_reported_unless_it_is_the_literal_value_of_an_effective_tag() {
     check(indoc! {r#"
         #- main.tf
         variable "optional" {
@@ -76,6 +81,7 @@ fn silent_if_the_null_is_not_a_literal_or_the_tag_is_not_read() {
           unused  = { "gantrycd:resource-identity" = null }
           nothing = null
         }
+        # A computed null is a normal way to make a tag optional.
         resource "aws_sqs_queue" "variable" {
           tags = { "gantrycd:resource-identity" = var.optional }
         }
@@ -85,6 +91,7 @@ fn silent_if_the_null_is_not_a_literal_or_the_tag_is_not_read() {
         resource "aws_sqs_queue" "conditional" {
           tags = { "gantrycd:resource-identity" = true ? null : "x" }
         }
+        # None of the remaining blocks has a null tag that gantrycd would read.
         resource "aws_sqs_queue" "no_map" {
           tags = null
         }
@@ -108,20 +115,20 @@ fn silent_if_the_null_is_not_a_literal_or_the_tag_is_not_read() {
 }
 
 #[test]
-fn fix_quotes_the_null_of_an_id() {
-    // The file has CRLF line endings, and in the second case a byte order mark too.
-    for (open, close) in [("", ""), ("\u{feff}", "# é\r\n")] {
-        let text = |null: &str| {
+fn fix_puts_a_null_identity_tag_in_quotes() {
+    // CRLF line endings, non-ASCII text and a byte order mark mustn't shift the edit.
+    for (prefix, suffix) in [("", ""), ("\u{feff}", "# é\r\n")] {
+        let text = |value: &str| {
             let block = formatdoc! {r#"
                 resource "aws_sqs_queue" "q" {{
                   tags = {{
                     Name                         = "ü"
-                    "gantrycd:resource-identity" = {null}
+                    "gantrycd:resource-identity" = {value}
                   }}
                 }}
             "#}
             .replace('\n', "\r\n");
-            format!("{open}{block}{close}")
+            format!("{prefix}{block}{suffix}")
         };
         check_action(
             &format!("#- main.tf\n{}", text("nu$0ll")),
@@ -182,6 +189,7 @@ fn fix_removes_the_entry_of_a_null_realm() {
     }
 }
 
+/// `check --fix` only applies safe fixes. In `default_tags`, `"null"` would opt out every resource.
 #[test]
 fn fix_is_marked_unsafe_if_it_opts_out_a_whole_stack() {
     let text = |block: &str| {
@@ -193,7 +201,7 @@ fn fix_is_marked_unsafe_if_it_opts_out_a_whole_stack() {
             }}
         "#}
     };
-    let safe = |text: &str| {
+    let is_fix_safe = |text: &str| {
         let snapshot = Fixture::new(text).snapshot();
         let findings = gantrycd_checks::run(&snapshot, &Default::default());
         findings[0].fixes(&snapshot)[0].is_safe
@@ -208,9 +216,9 @@ fn fix_is_marked_unsafe_if_it_opts_out_a_whole_stack() {
             tags = local.tags
           }
         }"#};
-    assert!(safe(&text(resource)));
-    assert!(!safe(&text(provider)));
-    assert!(!safe(&text(&format!("{resource}\n{provider}"))));
+    assert!(is_fix_safe(&text(resource)));
+    assert!(!is_fix_safe(&text(provider)));
+    assert!(!is_fix_safe(&text(&format!("{resource}\n{provider}"))));
 }
 
 #[test]
@@ -221,6 +229,7 @@ fn only_the_quoting_fix_is_offered_in_json() {
             {{"resource": {{"aws_sqs_queue": {{"q": {{"tags": {{"{key}": nu$0ll}}}}}}}}}}
         "#}
     };
+    // `actions` lists the fixes at the cursor. A realm tag's fix would have to remove the entry.
     assert_eq!(actions(&json("gantrycd:resource-identity-realm")), [""; 0]);
     assert_eq!(actions(&json("gantrycd:resource-identity")).len(), 1);
     // Inside a template, the quotes would need escapes.
@@ -231,6 +240,8 @@ fn only_the_quoting_fix_is_offered_in_json() {
     assert_eq!(actions(template), [""; 0]);
 }
 
+/// `twice` has two instances, which receive the tags both directly and from the provider.
+/// `by_default` is the third resource, and a KMS alias doesn't support tags.
 #[test]
 fn message_counts_each_taggable_instance_once() {
     check(indoc! {r#"

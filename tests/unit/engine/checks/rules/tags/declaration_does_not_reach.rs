@@ -1,7 +1,13 @@
 //! Tests for `declaration-does-not-reach`, which reports a resource that can't inherit a realm or
-//! opt-out tag because its type doesn't support tags. A *realm* tells apart objects with the same
-//! ID, for example in separate emulators. In a fixture, `#- path` starts a file, `^^^` marks an
-//! expected finding and `$0` is the cursor.
+//! opt-out because its type, such as `aws_kms_alias`, doesn't support tags. A *realm* is a tag that
+//! tells apart objects with the same ID, for example in separate emulators. The identity tag
+//! `"null"` *opts out* of duplicate detection.
+//!
+//! `check` asserts that a fixture has exactly the findings marked with
+//! `^^^ code: part of the message`, and none if it has no marks. `#- path` starts a file.
+//! `check_action` applies the quick fix at the cursor `$0` whose title contains the given text, and
+//! compares the resulting file. A state lists one resource per line, as its address and attributes.
+//! `untaggable` omits the tag attributes, and `all-realm=` sets the realm in `tags_all`.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
@@ -29,6 +35,7 @@ fn untaggable_resource_that_cannot_inherit_the_realm_is_reported() {
           count = 2
         }}
         resource "aws_sqs_queue" "q" {{}}
+        # This type is never compared with others, so it doesn't need a realm.
         resource "aws_ses_domain_identity_verification" "no_identity" {{}}
         resource "aws_kms_alias" "never_applied" {{}}
         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: its identity won't include a realm
@@ -63,14 +70,16 @@ fn untaggable_resource_that_cannot_inherit_the_opt_out_is_reported() {
 }
 
 #[test]
-fn silent_without_a_matching_default_tag() {
-    let row = "aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/a untaggable";
+fn resource_is_not_reported_unless_its_provider_sets_a_known_realm() {
+    let state = "aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/a untaggable";
     let alias = r#"resource "aws_kms_alias" "a" {}"#;
     for configuration in [
+        // There are no default tags.
         alias.to_owned(),
         format!("provider \"aws\" {{}}\n{alias}"),
         // The realm is unknown.
         format!("{}{alias}", EMULATOR.replace("\"emu\"", "var.realm")),
+        // The resource has an ignore comment.
         format!("{EMULATOR}# gantrycd:resource-identity: ignore=true\n{alias}"),
         // The resource uses a different provider configuration.
         formatdoc! {r#"
@@ -83,7 +92,7 @@ fn silent_without_a_matching_default_tag() {
             #- main.tf
             {configuration}
             #- terraform.tfstate
-            {row}
+            {state}
         "});
     }
 }
@@ -129,7 +138,7 @@ fn realm_is_traced_through_provider_aliases_and_module_calls() {
 }
 
 #[test]
-fn empty_provider_block_inherits_from_the_caller() {
+fn empty_provider_block_in_a_module_receives_the_realm_of_the_passed_provider() {
     check(&formatdoc! {r#"
         #- a/main.tf
         {EMULATOR}
@@ -146,14 +155,19 @@ fn empty_provider_block_inherits_from_the_caller() {
     "#});
 }
 
+/// Whether a module is known to use its caller's default `aws` provider.
+enum Inherits {
+    Yes,
+    No,
+}
+
 /// Checks whether a module inherits the caller's default provider, in which case the provider's
 /// realm is reported at the module's untaggable resource. `call` is added to the `module` block,
 /// and `module` to the module's own configuration.
-fn check_module_call(call: &str, module: &str, inherits: bool) {
-    let finding = if inherits {
-        "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm `emu`"
-    } else {
-        ""
+fn check_module_call(call: &str, module: &str, inherits: Inherits) {
+    let finding = match inherits {
+        Inherits::Yes => "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach: realm `emu`",
+        Inherits::No => "",
     };
     check(&formatdoc! {r#"
         #- a/main.tf
@@ -185,38 +199,50 @@ fn module_inherits_the_default_provider_even_if_others_are_passed() {
             }
           }
         }"#};
-    check_module_call("providers = {}", "", true);
-    check_module_call("providers = { aws.other = aws.live }", module, true);
-    check_module_call("providers = { google = google }", module, true);
-    check_module_call("providers = { aws = aws.live }", module, false);
+    check_module_call("providers = {}", "", Inherits::Yes);
+    check_module_call(
+        "providers = { aws.other = aws.live }",
+        module,
+        Inherits::Yes,
+    );
+    check_module_call("providers = { google = google }", module, Inherits::Yes);
+    // The default provider is replaced by one without a realm.
+    check_module_call("providers = { aws = aws.live }", module, Inherits::No);
     // The passed providers are unknown.
     check_module_call(
         "providers = { aws.other = aws.live, (x) = aws }",
         module,
-        false,
+        Inherits::No,
     );
-    check_module_call("providers = var.providers", module, false);
+    check_module_call("providers = var.providers", module, Inherits::No);
+    // The module's `aws` may be a different provider.
     let source = module.replace("\"hashicorp/aws\"", "var.source");
-    check_module_call("providers = { aws.other = aws.live, }", &source, false);
+    check_module_call(
+        "providers = { aws.other = aws.live, }",
+        &source,
+        Inherits::No,
+    );
 }
 
 #[test]
 fn empty_provider_block_inherits_nothing_unless_the_provider_is_passed() {
     let empty = r#"provider "aws" {}"#;
-    check_module_call("providers = { aws = aws }", empty, true);
-    check_module_call("", empty, false);
-    check_module_call("providers = {}", empty, false);
-    check_module_call("providers = { aws.other = aws }", empty, false);
+    check_module_call("providers = { aws = aws }", empty, Inherits::Yes);
+    check_module_call("", empty, Inherits::No);
+    check_module_call("providers = {}", empty, Inherits::No);
+    check_module_call("providers = { aws.other = aws }", empty, Inherits::No);
+    // A block with an alias doesn't replace the default provider.
     check_module_call(
         "",
         indoc! {r#"
             provider "aws" {
               alias = "other"
             }"#},
-        true,
+        Inherits::Yes,
     );
 }
 
+/// The resource `bob` isn't reported, because its provider's realm is invalid anyway.
 #[test]
 fn realm_is_traced_through_provider_for_each_instances() {
     check(indoc! {r#"
@@ -255,21 +281,21 @@ fn fix_ignores_all_affected_resources_in_a_file() {
         aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/a untaggable
         aws_kms_alias.b arn=arn:aws:kms:us-east-1:111122223333:alias/b untaggable
     "};
-    let alias =
-        |name: &str, above: &str| format!("{above}resource \"aws_kms_alias\" \"{name}\" {{}}\n");
-    let comment = "# gantrycd:resource-identity: ignore=true\n";
     check_action(
-        &format!(
-            "#- main.tf\n{EMULATOR}{}{}{state}",
-            alias("$0a", "# é\n"),
-            alias("b", "")
-        ),
+        &formatdoc! {r#"
+            #- main.tf
+            {EMULATOR}# é
+            resource "aws_kms_alias" "$0a" {{}}
+            resource "aws_kms_alias" "b" {{}}
+            {state}"#},
         "Ignore all 2 resources in this file that can't inherit default_tags",
-        &format!(
-            "{EMULATOR}{}{}",
-            alias("a", &format!("{comment}# é\n")),
-            alias("b", comment)
-        ),
+        &formatdoc! {r#"
+            {EMULATOR}# gantrycd:resource-identity: ignore=true
+            # é
+            resource "aws_kms_alias" "a" {{}}
+            # gantrycd:resource-identity: ignore=true
+            resource "aws_kms_alias" "b" {{}}
+        "#},
     );
 }
 
@@ -303,6 +329,7 @@ fn untaggable_resource_is_reported_in_json_configuration() {
     "#});
 }
 
+/// The expected message quotes the end of the ARN in stack `a`.
 #[test]
 fn resource_in_a_shared_module_is_reported_once_for_the_first_stack() {
     let stack = |name: &str| {
@@ -324,8 +351,9 @@ fn resource_in_a_shared_module_is_reported_once_for_the_first_stack() {
     check(&[&stack("a"), &stack("b"), module].concat());
 }
 
-/// While a taggable resource uses the shared realm, it merely fails to reach the alias. Otherwise,
-/// it has no effect anywhere and is reported as `untaggable-type`.
+/// The alias in stack `a` takes its realm from a shared module. While a queue in stack `b` uses
+/// those tags too, the realm merely fails to reach the alias. Otherwise, it has no effect anywhere,
+/// and is reported as `untaggable-type`.
 #[test]
 fn finding_changes_when_another_stack_starts_or_stops_using_the_shared_tags() {
     let fixture = Fixture::new(indoc! {r#"
@@ -343,7 +371,7 @@ fn finding_changes_when_another_stack_starts_or_stops_using_the_shared_tags() {
     "#});
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Default::default();
-    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
+    let mut runner = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
     for (tags, code) in [
         ("module.tags.all", "declaration-does-not-reach"),
         ("{}", "untaggable-type"),
@@ -351,25 +379,27 @@ fn finding_changes_when_another_stack_starts_or_stops_using_the_shared_tags() {
         let queue = format!("resource \"aws_sqs_queue\" \"q\" {{ tags = {tags} }}\n");
         workspace.open_document(&fixture.path("b/queue.tf"), Source::new(&queue));
         let (snapshot, diff) = analyzer.update(&mut workspace);
-        assert_eq!(diff.stacks, [snapshot.stacks.plan_at(1).id].into());
-        findings.update_single_stack(&snapshot, &diff, &settings);
+        let [a, b] = [0, 1].map(|index| snapshot.stacks.plan_at(index).id);
+        // The finding in `a` has to be updated even though only `b` changed.
+        assert_eq!(diff.stacks, [b].into());
+        runner.update_single_stack(&snapshot, &diff, &settings);
         assert_eq!(
-            Vec::from_iter(findings.by_file().all().map(|it| it.code)),
+            Vec::from_iter(runner.by_file().all().map(|it| it.code)),
             [code]
         );
-        let in_hover = gantrycd_checks::unreached_tag(
-            &snapshot,
-            RowRef {
-                stack: snapshot.stacks.plan_at(0).id,
-                row: 0.into(),
-            },
-        );
+        // The hover for the alias, which is the only resource in `a`, agrees with the finding.
+        let alias = RowRef {
+            stack: a,
+            row: 0.into(),
+        };
+        let in_hover = gantrycd_checks::unreached_tag(&snapshot, alias);
         assert_eq!(in_hover.is_some(), code == "declaration-does-not-reach");
     }
 }
 
 #[test]
 fn shared_realm_is_reported_at_the_resource_only_if_another_resource_uses_it() {
+    // gantrycd doesn't read an Auto Scaling group's `tag` blocks, so the realm can't reach it.
     // `at_key` and `at_block` are the findings expected at the tag's key and at the group.
     let text = |at_key: &str, at_block: &str, queue_tags: &str| {
         formatdoc! {r#"

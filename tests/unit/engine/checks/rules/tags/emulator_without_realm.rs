@@ -1,12 +1,18 @@
 //! Tests for `emulator-without-realm`, which reports a provider that seems to use an emulator such
-//! as LocalStack, but sets no realm tag to tell its objects apart from real ones. In a fixture, `#-
-//! path` starts a file, `^^^` marks an expected finding and `$0` is the cursor.
+//! as LocalStack, but sets no realm tag to tell its objects apart from real ones.
+//!
+//! `check` asserts that a fixture has exactly the findings marked with
+//! `^^^ code: part of the message`, and none if it has no marks. `#- path` starts a file.
+//! `check_action` applies the quick fix at the cursor `$0` whose title contains the given text, and
+//! compares the resulting file. `TWO_STACKS` adds the stacks `a` and `b`, which both call the
+//! module in `m`. A state lists one resource per line, as its address and attributes, where
+//! `realm=` sets the realm tag.
 
 use gantrycd_support::fixture::{TWO_STACKS, check, check_action};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn reported_at_the_first_local_endpoint() {
+fn provider_is_reported_once_at_its_first_local_endpoint() {
     check(indoc! {r#"
         #- main.tf
         variable "port" {
@@ -34,12 +40,14 @@ fn reported_at_the_first_local_endpoint() {
     "#});
 }
 
+/// The finding is shown at the provider block or, without one, at the first resource in the state.
 #[test]
 fn emulator_account_in_the_state_is_reported_once_per_stack() {
     let state = indoc! {"
         aws_sqs_queue.a arn=arn:aws:sqs:us-east-1:000000000000:a
         aws_sqs_queue.b arn=arn:aws:sqs:us-east-1:000000000000:b
     "};
+    // Rename the queues in the second stack, so that they aren't reported as duplicates.
     let other_state = state.replace("000:", "000:other-");
     check(&formatdoc! {r#"
         #- with_a_block/main.tf
@@ -84,12 +92,14 @@ fn local_endpoint_is_reported_in_json_configuration() {
 }
 
 #[test]
-fn silent_with_a_realm_an_opt_out_or_unknown_tags() {
+fn provider_is_not_reported_unless_emulated_objects_are_known_to_lack_a_realm() {
     let endpoints = r#"endpoints { s3 = "http://localhost" }"#;
     for tags in [
         r#""gantrycd:resource-identity-realm" = "alice""#,
         r#""gantrycd:resource-identity-realm" = var.realm"#,
+        // This opts all resources out of duplicate detection.
         r#""gantrycd:resource-identity" = "null""#,
+        // The unknown key may be the realm tag.
         r#"(var.key) = "x""#,
     ] {
         check(&formatdoc! {r#"
@@ -103,6 +113,9 @@ fn silent_with_a_realm_an_opt_out_or_unknown_tags() {
             resource "aws_sqs_queue" "q" {{}}
         "#});
     }
+    // Each stack has its own reason: `oracle` uses an unsupported provider, `realms` sets the realm
+    // on its resource, `ignored` has an ignore comment, `fixed` adds the realm in its next apply,
+    // and `public` has no endpoint that is known to be local.
     check(&formatdoc! {r#"
         #- oracle/main.tf
         provider "oracle" {{
@@ -141,7 +154,8 @@ fn silent_with_a_realm_an_opt_out_or_unknown_tags() {
 #[test]
 fn fix_adds_a_realm_to_the_default_tags() {
     let endpoints = "  endpoints {\n    s3 = \"http://local$0host\"\n  }";
-    // The fix derives the realm from the stack's path, `emulators/alice`.
+    // The provider has no default tags, a literal map of them, or a reference. The fix derives the
+    // realm from the stack's path, `emulators/alice`.
     for (before, after) in [
         (
             formatdoc! {r#"

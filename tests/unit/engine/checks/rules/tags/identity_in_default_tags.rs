@@ -1,7 +1,10 @@
 //! Tests for `identity-in-default-tags`, which reports a custom ID in a provider's default tags,
 //! where every resource would inherit it. The values `"null"` and `""` are allowed, because they
-//! opt out of duplicate detection. In a fixture, `#- path` starts a file and `^^^` marks an
-//! expected finding.
+//! opt out of duplicate detection.
+//!
+//! `check` asserts that a fixture has exactly the findings marked with
+//! `^^^ code: part of the message`, and none if it has no marks. `#- path` starts a file.
+//! `TWO_STACKS` adds the stacks `a` and `b`, which both call the module in `m`.
 
 use gantrycd_support::fixture::{TWO_STACKS, check};
 use indoc::{formatdoc, indoc};
@@ -21,8 +24,10 @@ fn id_in_default_tags_is_reported() {
     "#});
 }
 
+/// Stacks `a` and `b` opt out, and `d` and `e` refer to undefined locals, whose values are unknown.
+/// A bare `null` and an unsupported provider are reported by other checks instead.
 #[test]
-fn silent_for_an_opt_out_an_unknown_value_or_an_unsupported_provider() {
+fn default_tag_is_not_reported_unless_it_is_known_to_set_a_custom_id() {
     check(indoc! {r#"
         #- a/main.tf
         provider "aws" {

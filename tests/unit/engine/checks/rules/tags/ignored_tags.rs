@@ -1,6 +1,10 @@
 //! Tests for `ignored-tags`, which reports a gantrycd tag that never reaches the state because the
-//! provider's `ignore_tags` or the resource's `ignore_changes` covers it. In a fixture, `#- path`
-//! starts a file and `^^^` marks an expected finding. In a state, `id=` sets the identity tag.
+//! provider's `ignore_tags` or the resource's `ignore_changes` covers it.
+//!
+//! `check` asserts that a fixture has exactly the findings marked with
+//! `^^^ code: part of the message`, and none if it has no marks. `#- path` starts a file. A state
+//! lists one resource per line, as its address and attributes, where `id=` sets the tag
+//! `gantrycd:resource-identity`.
 
 use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
@@ -48,6 +52,7 @@ fn tag_covered_by_ignore_tags_is_reported() {
     "#};
     check(text);
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
+    // Each finding also points to the entry in `ignore_tags`.
     assert!(
         findings
             .iter()
@@ -75,14 +80,22 @@ fn tag_in_a_shared_module_is_reported_only_if_every_stack_ignores_it() {
             #- m/main.tf
             resource "aws_sqs_queue" "q" {{
               tags = {{ "gantrycd:resource-identity" = "null" }}
-            {mark}}}
+                       {mark}
+            }}
         "#}
     };
-    let ours = r#"keys = ["gantrycd:resource-identity"]"#;
-    let mark = "           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags\n";
-    check(&[stack("a", ours), stack("b", ours), module(mark)].concat());
+    let ignores_identity = r#"keys = ["gantrycd:resource-identity"]"#;
+    let mark = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ ignored-tags";
+    check(
+        &[
+            stack("a", ignores_identity),
+            stack("b", ignores_identity),
+            module(mark),
+        ]
+        .concat(),
+    );
     // The tag still has an effect in stack `b`.
-    check(&[stack("a", ours), stack("b", ""), module("")].concat());
+    check(&[stack("a", ignores_identity), stack("b", ""), module("")].concat());
 }
 
 #[test]
@@ -96,6 +109,8 @@ fn ignored_tag_is_reported_in_json_configuration() {
     "#});
 }
 
+/// `same` isn't reported because its tag is already in the state, and `not_there_yet` because
+/// `ignore_changes` doesn't apply when a resource is created.
 #[test]
 fn tag_edit_that_ignore_changes_discards_is_reported() {
     for ignored in [
@@ -142,7 +157,8 @@ fn tag_edit_that_ignore_changes_discards_is_reported() {
 }
 
 #[test]
-fn silent_if_the_tag_may_reach_the_state() {
+fn tag_is_not_reported_if_it_may_reach_the_state() {
+    // The provider ignores other keys, unknown keys or none.
     for ignored in [
         r#"keys = ["Name"]"#,
         r#"key_prefixes = ["gantrycd:resource-identity-realm:"]"#,
@@ -161,6 +177,8 @@ fn silent_if_the_tag_may_reach_the_state() {
             }}
         "#});
     }
+    // None of these covers the identity tag. If only `tags_all` is ignored, the AWS provider may
+    // still apply it.
     for ignored in ["[name]", "[tags_all]", r#"[tags["Name"]]"#, "[tags.Name]"] {
         check(&formatdoc! {r#"
             #- main.tf

@@ -1,6 +1,12 @@
-//! Tests for `lonely-realm`, which reports a likely typo: a realm tag that only one stack uses, and
-//! that closely resembles one used by several others. In a fixture, `#- path` starts a file, `^^^`
-//! marks an expected finding and `$0` is the cursor.
+//! Tests for `lonely-realm`, which reports a likely typo: a realm that only one stack uses, and
+//! that closely resembles one used by several others. A *realm* is a tag that tells apart objects
+//! with the same ID, for example in separate emulators.
+//!
+//! `check` asserts that a fixture has exactly the findings marked with
+//! `^^^ code: part of the message`, and none if it has no marks. `#- path` starts a file.
+//! `check_action` applies the quick fix at the cursor `$0` whose title contains the given text, and
+//! compares the resulting file. A state lists one resource per line, as its address and attributes,
+//! where `realm=` sets the realm tag.
 
 use gantrycd_support::fixture::{check, check_action, run_check};
 use indoc::formatdoc;
@@ -21,17 +27,17 @@ fn stacks(realms: &[(&str, &str)]) -> String {
 }
 
 /// Two stacks that share the realm `live-eu`.
-const COMMON: &[(&str, &str)] = &[("a", "live-eu"), ("b", "live-eu")];
+const COMMON_REALM: &[(&str, &str)] = &[("a", "live-eu"), ("b", "live-eu")];
 
 #[test]
-fn realm_one_edit_away_from_a_common_one_is_reported() {
-    let two = stacks(COMMON);
+fn realm_that_differs_from_a_common_one_by_a_single_typo_is_reported() {
+    let common_stacks = stacks(COMMON_REALM);
     for typo in [
         "live-ue", "live-eu.", "live_eu", "liv-eu", "Live-eu", "live-eux",
     ] {
         let mark = "^".repeat(typo.len());
         check(&formatdoc! {r#"
-            {two}
+            {common_stacks}
             #- c/main.tf
             provider "aws" {{
               default_tags {{
@@ -43,11 +49,13 @@ fn realm_one_edit_away_from_a_common_one_is_reported() {
     }
 }
 
+/// An invalid realm is only reported as `malformed-realm`. In stack `d`, the variable is unknown,
+/// so the misspelled realm comes from the state.
 #[test]
 fn typo_is_reported_in_module_arguments_and_in_the_state() {
-    let two = stacks(COMMON);
+    let common_stacks = stacks(COMMON_REALM);
     check(&formatdoc! {r#"
-        {two}
+        {common_stacks}
         #- c/main.tf
         module "m" {{
           source = "../m"
@@ -77,9 +85,9 @@ fn typo_is_reported_in_module_arguments_and_in_the_state() {
 
 #[test]
 fn typo_is_reported_in_json_configuration() {
-    let two = stacks(COMMON);
+    let common_stacks = stacks(COMMON_REALM);
     check(&formatdoc! {r#"
-        {two}
+        {common_stacks}
         #- c/main.tf.json
         {{"provider": {{"aws": {{"default_tags": {{"tags": {{"gantrycd:resource-identity-realm": "live-eU"}}}}}}}}}}
                                                                                              ^^^^^^^ lonely-realm
@@ -87,7 +95,7 @@ fn typo_is_reported_in_json_configuration() {
 }
 
 #[test]
-fn silent_for_deliberately_different_realms() {
+fn realms_that_seem_deliberately_different_are_not_reported() {
     for others in [
         // Only one other stack uses the similar realm.
         &[("a", "live-eu"), ("c", "live-ue")][..],
@@ -109,10 +117,10 @@ fn silent_for_deliberately_different_realms() {
 }
 
 #[test]
-fn silent_after_the_typo_is_fixed_in_the_editor() {
-    let two = stacks(COMMON);
+fn typo_in_the_state_is_not_reported_once_the_configuration_corrects_it() {
+    let common_stacks = stacks(COMMON_REALM);
     check(&formatdoc! {r#"
-        {two}
+        {common_stacks}
         #- c/main.tf
         resource "aws_sqs_queue" "q" {{
           tags = {{ "gantrycd:resource-identity-realm" = "live-eu" }}
@@ -124,8 +132,9 @@ fn silent_after_the_typo_is_fixed_in_the_editor() {
 
 #[test]
 fn fix_writes_the_common_realm() {
-    let two = stacks(COMMON);
-    let own = |realm: &str| {
+    let common_stacks = stacks(COMMON_REALM);
+    // CRLF line endings, non-ASCII text and a byte order mark mustn't shift the edit.
+    let queue = |realm: &str| {
         formatdoc! {r#"
             resource "aws_sqs_queue" "q" {{
               tags = {{
@@ -136,15 +145,15 @@ fn fix_writes_the_common_realm() {
         .replace('\n', "\r\n")
     };
     check_action(
-        &format!("{two}#- c/main.tf\n\u{feff}{}", own("live-$0e")),
+        &format!("{common_stacks}#- c/main.tf\n\u{feff}{}", queue("live-$0e")),
         "Change the realm",
-        &format!("\u{feff}{}", own("live-eu")),
+        &format!("\u{feff}{}", queue("live-eu")),
     );
 }
 
 #[test]
 fn realms_shorter_than_three_characters_are_not_compared() {
-    for (common, lonely, count) in [
+    for (common, lonely, expected_findings) in [
         ("dev", "dex", 1),
         ("eu", "au", 0),
         ("dev", "de", 0),
@@ -161,7 +170,7 @@ fn realms_shorter_than_three_characters_are_not_compared() {
         let snapshot = gantrycd_support::fixture::Fixture::new(&stacks.concat()).snapshot();
         assert_eq!(
             run_check(&snapshot, "lonely-realm").len(),
-            count,
+            expected_findings,
             "{lonely}"
         );
     }

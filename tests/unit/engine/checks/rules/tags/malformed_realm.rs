@@ -1,7 +1,13 @@
-//! Tests for `malformed-realm`: where an invalid value of the realm tag is reported, and which
-//! replacement the quick fix suggests. A realm consists of 1 to 64 ASCII letters, digits, dots,
-//! underscores or hyphens. In a fixture, `#- path` starts a file, `^^^` marks an expected finding
-//! and `$0` is the cursor.
+//! Tests for `malformed-realm`: where an invalid realm is reported, and which replacement the quick
+//! fix suggests. A *realm* is a tag that tells apart objects with the same ID, for example in
+//! separate emulators. It consists of 1 to 64 ASCII letters, digits, dots, underscores or hyphens,
+//! so `a/b` is invalid.
+//!
+//! `check` asserts that a fixture has exactly the findings marked with
+//! `^^^ code: part of the message`, and none if it has no marks. `#- path` starts a file.
+//! `check_action` applies the quick fix at the cursor `$0` whose title contains the given text, and
+//! compares the resulting file. A state lists one resource per line, as its address and attributes,
+//! where `realm=` sets the realm in `tags` and `all-realm=` in `tags_all`.
 
 mod literals;
 mod templates;
@@ -10,7 +16,8 @@ use gantrycd_support::fixture::{Fixture, actions, check, check_action, check_wit
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn fix_writes_a_similar_realm() {
+fn fix_replaces_an_invalid_realm_with_a_similar_valid_one() {
+    // CRLF line endings, non-ASCII text and a byte order mark mustn't shift the edit.
     let text = |realm: &str| {
         formatdoc! {r#"
             resource "aws_sqs_queue" "é" {{
@@ -19,11 +26,12 @@ fn fix_writes_a_similar_realm() {
         "#}
         .replace('\n', "\r\n")
     };
-    // An empty realm is replaced by one derived from the stack's path.
+    // The cursor can be anywhere in the value.
     for (before, after) in [
         ("two$0 words", "two-words"),
         ("$0localstack/bob", "localstack-bob"),
         ("émile$0", "emile"),
+        // An empty realm is replaced by one derived from the stack's path.
         ("$0", "live-eu"),
     ] {
         check_action(
@@ -66,8 +74,11 @@ fn fix_suggests_a_similar_realm_that_is_already_in_use_first() {
 #[test]
 fn no_fix_if_there_is_no_similar_valid_realm() {
     for realm in [
+        // Too long, even with the slash replaced.
         r#""${format("%070d", 1)}$0/b""#,
+        // Empty, but computed.
         r#"lower("$0")"#,
+        // No character has an ASCII equivalent.
         "\"日本$0\"",
     ] {
         let offered = actions(&formatdoc! {r#"
@@ -154,13 +165,14 @@ fn invalid_realm_in_default_tags_lists_the_affected_resources() {
 }
 
 #[test]
-fn silent_if_the_realm_is_ignored_overridden_or_unsupported() {
+fn invalid_realm_is_not_reported_if_the_tag_has_no_effect() {
     check(indoc! {r#"
         #- main.tf
         # gantrycd:resource-identity: ignore=true
         resource "aws_sqs_queue" "ignored" {
           tags = { "gantrycd:resource-identity-realm" = "a/b" }
         }
+        # An identity tag of "null" or "" opts out of duplicate detection.
         resource "aws_sqs_queue" "opted_out" {
           tags = {
             "gantrycd:resource-identity"       = "null"
@@ -171,6 +183,7 @@ fn silent_if_the_realm_is_ignored_overridden_or_unsupported() {
           tags = { "gantrycd:resource-identity-realm" = "a/b" }
                    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider
         }
+        # A data source's tags are only filters.
         data "aws_vpc" "filter" {
           provider = aws.other
           tags     = { Name = "x" }
@@ -291,6 +304,7 @@ fn realm_in_a_local_is_reported_once_and_lists_the_affected_resources() {
         .iter()
         .map(|it| &*it.message)
         .collect();
+    // `own` overrides the realm, and `unknown` may do so. Each block is listed for one stack only.
     assert_eq!(
         related,
         [
@@ -301,7 +315,7 @@ fn realm_in_a_local_is_reported_once_and_lists_the_affected_resources() {
 }
 
 #[test]
-fn related_locations_are_limited() {
+fn finding_lists_at_most_20_affected_resources() {
     let queues: String = (0..40)
         .map(|index| {
             formatdoc! {r#"
@@ -425,6 +439,7 @@ fn realm_from_a_variable_is_reported_in_the_file_that_takes_precedence() {
         }}
         #- b/main.tf
     "#});
+    // If nothing overrides the default, the finding is shown there.
     check(&main.replace(
         "\"default/ed\"",
         "\"default/ed\"\n             ^^^^^^^^^^ malformed-realm",
@@ -446,7 +461,7 @@ fn unsaved_edits_to_tfvars_and_settings_files_are_checked() {
     "#});
     let mut workspace = fixture.workspace();
     let mut analyzer = gantrycd_analysis::Analyzer::default();
-    let mut paths = |workspace: &mut gantrycd_inputs::project::Workspace| {
+    let mut files_with_findings = |workspace: &mut gantrycd_inputs::project::Workspace| {
         let (snapshot, _) = analyzer.update(workspace);
         let findings = gantrycd_checks::run(&snapshot, &Default::default());
         let paths = findings
@@ -454,16 +469,16 @@ fn unsaved_edits_to_tfvars_and_settings_files_are_checked() {
             .map(|it| snapshot.relative(&it.location.path));
         paths.collect::<Vec<_>>()
     };
-    assert!(paths(&mut workspace).is_empty());
+    assert!(files_with_findings(&mut workspace).is_empty());
     for (name, text) in [
         ("a/terraform.tfvars", "realm = \"a/b\"\n"),
         ("gantrycd.hcl", "variables = { realm = \"a/b\" }\n"),
     ] {
         let path = fixture.path(name);
         assert!(workspace.open_document(&path, gantrycd_base::text::Source::new(text)));
-        assert_eq!(paths(&mut workspace), [Box::from(name)]);
+        assert_eq!(files_with_findings(&mut workspace), [Box::from(name)]);
         workspace.close_document(&path);
-        assert!(paths(&mut workspace).is_empty(), "{name}");
+        assert!(files_with_findings(&mut workspace).is_empty(), "{name}");
     }
 }
 
@@ -521,7 +536,7 @@ fn invalid_realm_is_reported_in_json_configuration() {
 }
 
 #[test]
-fn override_file_takes_precedence() {
+fn realm_is_reported_in_the_override_file_instead_of_the_overridden_one() {
     check(indoc! {r#"
         #- main.tf
         resource "aws_sqs_queue" "q" {
@@ -547,7 +562,8 @@ fn override_file_takes_precedence() {
     "#});
 }
 
-/// Terragrunt can generate files and set variables before it runs Terraform.
+/// The Terragrunt unit's source is unknown, so it may be `modules/dns`, and Terragrunt may set the
+/// variable. `whole` has its own backend, so it's a stack and its default applies.
 #[test]
 fn variable_default_is_not_checked_in_a_module_that_terragrunt_may_use() {
     check(indoc! {r#"
@@ -621,8 +637,10 @@ fn realm_is_underlined_exactly_despite_crlf_and_a_byte_order_mark() {
     check(&format!("#- main.tf\n\u{feff}{file}"));
 }
 
+/// Each broken file may have been meant to override the invalid realm. `check_with_syntax_errors`
+/// ignores the findings about the broken file itself.
 #[test]
-fn silent_if_an_overriding_file_has_syntax_errors() {
+fn invalid_realm_is_not_reported_if_a_broken_file_may_override_it() {
     let main = indoc! {r#"
         #- main.tf
         variable "realm" {
@@ -639,6 +657,8 @@ fn silent_if_an_overriding_file_has_syntax_errors() {
         }
     "#};
     for file in [
+        // These settings have an unclosed string, a missing value, or `variables` as a block
+        // instead of an argument.
         "#- gantrycd.hcl\nvariables = { realm = \"ok }\n",
         indoc! {r#"
             #- gantrycd.hcl
@@ -663,6 +683,7 @@ fn silent_if_an_overriding_file_has_syntax_errors() {
         "#},
         // The file is encoded in UTF-16, so it can't be read.
         "#- gantrycd.hcl\nv\0a\0r\0\n",
+        // These variable files have an unclosed string or a missing value.
         "#- terraform.tfvars\nrealm = \"ok\n",
         indoc! {r#"
             #- terraform.tfvars
@@ -673,6 +694,7 @@ fn silent_if_an_overriding_file_has_syntax_errors() {
     ] {
         check_with_syntax_errors(&format!("{main}{file}"));
     }
+    // The label in the override file lacks its closing quote.
     check_with_syntax_errors(&formatdoc! {r#"
         {resource}
         #- main_override.tf
@@ -680,9 +702,11 @@ fn silent_if_an_overriding_file_has_syntax_errors() {
           tags = {{}}
         }}
     "#});
+    // The value of an ephemeral variable isn't checked either.
     check_with_syntax_errors(&main.replace("default", "ephemeral = true\n  default"));
 }
 
+/// No finding is expected, because its message would quote the sensitive value.
 #[test]
 fn realm_from_a_sensitive_for_each_key_is_not_revealed() {
     let each = |set: &str| {
@@ -726,6 +750,8 @@ fn variable_default_is_not_checked_if_a_tfvars_file_is_unreadable() {
     assert_eq!(codes(), ["unreadable-file"]);
 }
 
+/// The last argument of `merge` wins. `realms[2]` isn't reported, because one of its resources
+/// merges the unknown `var.tags` last, and the other opts out of duplicate detection.
 #[test]
 fn unknown_tags_hide_the_finding_only_if_they_may_override_the_realm() {
     check(indoc! {r#"
@@ -783,7 +809,9 @@ fn literal_realm_is_reported_even_if_the_terragrunt_source_is_unknown() {
 }
 
 #[test]
-fn the_message_counts_resources_if_there_are_several() {
+fn message_counts_the_affected_resources_if_there_are_several() {
+    // Returns the notes after the first, which is always present. `stacks` are the callers of
+    // module `m`: either two stacks, or none, in which case `m` is a stack itself.
     let extra_notes = |stacks: &str, count: usize| {
         let fixture = Fixture::new(&formatdoc! {r#"
             {stacks}

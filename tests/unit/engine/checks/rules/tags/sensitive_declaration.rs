@@ -1,9 +1,13 @@
-//! Tests for `sensitive-declaration`, which reports an identity or realm tag with a sensitive
-//! value, which gantrycd can't read. In a fixture, `#- path` starts a file and `^^^` marks an
-//! expected finding.
+//! Tests for `sensitive-declaration`, which reports a sensitive value in the tags that set a
+//! resource's custom ID or its realm (a namespace for IDs). Terraform redacts such a value, so
+//! gantrycd can't read it.
+//!
+//! `check` asserts that a fixture has exactly the findings marked with
+//! `^^^ code: part of the message`, and none if it has no marks. `#- path` starts a file.
 
 use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
+use serde_json::json;
 
 #[test]
 fn sensitive_tag_is_reported_at_its_value() {
@@ -87,6 +91,7 @@ fn sensitive_input_of_a_shared_module_is_reported_once() {
     "#};
     check(&text);
     let findings = gantrycd_checks::run(&Fixture::new(&text).snapshot(), &Default::default());
+    // The finding points to the sensitive variable in the first of the two callers.
     assert!(
         findings[0].text.related[0]
             .location
@@ -95,8 +100,9 @@ fn sensitive_input_of_a_shared_module_is_reported_once() {
     );
 }
 
+/// Both instances of the VPC receive the same ID, so they are also reported as duplicates.
 #[test]
-fn resource_with_several_instances_is_listed_as_related_once() {
+fn resource_with_several_instances_appears_once_in_the_related_locations() {
     let text = indoc! {r#"
         #- main.tf
         variable "secret" {
@@ -139,9 +145,26 @@ fn sensitive_tag_is_reported_in_json_configuration() {
     "#});
 }
 
+/// gantrycd sees every sensitive ID as `(sensitive value)`, so they all look like the same object.
 #[test]
 fn sensitive_ids_are_reported_as_duplicates_without_revealing_them() {
     let stack = |name: &str| {
+        let tags = json!({"gantrycd:resource-identity": "s3cr3t"});
+        let path_to_tag = json!([
+            {"type": "get_attr", "value": "tags"},
+            {"type": "index", "value": {"value": "gantrycd:resource-identity", "type": "string"}},
+        ]);
+        let state = json!({
+            "version": 4, "serial": 1, "lineage": name,
+            "resources": [{
+                "mode": "managed", "type": "aws_vpc", "name": "v",
+                "provider": r#"provider["registry.terraform.io/hashicorp/aws"]"#,
+                "instances": [{
+                    "attributes": {"tags": tags, "tags_all": tags},
+                    "sensitive_attributes": [path_to_tag],
+                }],
+            }],
+        });
         formatdoc! {r#"
             #- {name}/main.tf
             variable "id" {{
@@ -153,14 +176,14 @@ fn sensitive_ids_are_reported_as_duplicates_without_revealing_them() {
                                                       ^^^^^^ sensitive-declaration
             }}
             #- {name}/terraform.tfstate
-            {{"version": 4, "serial": 1, "lineage": "{name}", "resources": [{{"mode": "managed", "type": "aws_vpc", "name": "v", "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]", "instances": [{{"attributes": {{"tags": {{"gantrycd:resource-identity": "s3cr3t"}}, "tags_all": {{"gantrycd:resource-identity": "s3cr3t"}}}}, "sensitive_attributes": [[{{"type": "get_attr", "value": "tags"}}, {{"type": "index", "value": {{"value": "gantrycd:resource-identity", "type": "string"}}}}]]}}]}}]}}
+            {state}
         "#}
     };
     check(&[stack("a"), stack("b")].concat());
 }
 
 #[test]
-fn silent_for_ignored_resources_other_tags_and_data_sources() {
+fn sensitive_value_is_not_reported_if_gantrycd_may_never_read_the_tag() {
     check(indoc! {r#"
         #- main.tf
         variable "secret" {

@@ -1,6 +1,11 @@
 //! Tests for `unknown-gantrycd-tag`, which reports a tag key that looks like one of gantrycd's, but
-//! is neither `gantrycd:resource-identity` nor `gantrycd:resource-identity-realm`. In a fixture,
-//! `#- path` starts a file, `^^^` marks an expected finding and `$0` is the cursor.
+//! is neither `gantrycd:resource-identity` nor `gantrycd:resource-identity-realm`.
+//!
+//! `check` asserts that a fixture has exactly the findings marked with
+//! `^^^ code: part of the message`, and none if it has no marks. `#- path` starts a file.
+//! `check_action` applies the quick fix at the cursor `$0` whose title contains the given text, and
+//! compares the resulting file. `TWO_STACKS` adds the stacks `a` and `b`, which both call the
+//! module in `m`.
 
 use gantrycd_support::fixture::{Fixture, TWO_STACKS, check, check_action, check_no_action};
 use indoc::{formatdoc, indoc};
@@ -55,7 +60,7 @@ fn unknown_key_is_reported_in_json_configuration() {
 }
 
 #[test]
-fn silent_for_other_keys() {
+fn valid_keys_and_unrelated_strings_are_not_reported() {
     check(indoc! {r#"
         #- main.tf
         locals {
@@ -78,7 +83,7 @@ fn silent_for_other_keys() {
 }
 
 #[test]
-fn fix_writes_the_intended_key() {
+fn fix_corrects_a_misspelled_key() {
     check_action(
         indoc! {r#"
             #- main.tf
@@ -124,12 +129,14 @@ fn fix_writes_the_intended_key() {
 }
 
 #[test]
-fn fix_is_omitted_in_json_templates_and_unsafe_for_an_id_in_default_tags() {
+fn fix_is_withheld_or_marked_unsafe_where_it_could_break_the_configuration() {
+    // Inside a JSON template, the key's quotes would need escapes.
     check_no_action(indoc! {r#"
         #- main.tf.json
         {"resource": {"aws_sqs_queue": {"q": {"tags": "${merge({}, { \"gantrycd:resource-$0identiy\" = \"x\" })}"}}}}
     "#});
-    let safe = |key: &str| {
+    // Whether `check --fix` may correct `key` in a provider's default tags without asking.
+    let is_fix_safe = |key: &str| {
         let text = formatdoc! {r#"
             #- main.tf
             provider "aws" {{
@@ -142,16 +149,20 @@ fn fix_is_omitted_in_json_templates_and_unsafe_for_an_id_in_default_tags() {
         let findings = gantrycd_checks::run(&snapshot, &Default::default());
         findings[0].fixes(&snapshot)[0].is_safe
     };
-    assert!(safe("gantrycd:resource-identity-relam"));
-    assert!(!safe("gantrycd:resource-identiy"));
+    assert!(is_fix_safe("gantrycd:resource-identity-relam"));
+    // Once corrected, this tag would give every resource the same ID.
+    assert!(!is_fix_safe("gantrycd:resource-identiy"));
 }
 
 #[test]
-fn no_fix_if_the_intended_key_is_unclear_already_set_or_computed() {
+fn no_fix_is_offered_if_the_key_cannot_simply_be_replaced() {
     for entry in [
+        // The key resembles neither of the valid ones.
         "\"gantrycd:owner$0\" = 1",
+        // The intended key is already set, or another misspelling competes for it.
         r#""gantrycd:resource-identiy$0" = 1, "gantrycd:resource-identity" = 2"#,
         r#""gantrycd:resource-identiy$0" = 1, "gantrycd.resource-identity" = 2"#,
+        // The key is computed.
         "($0local.key) = 1",
     ] {
         check_no_action(&formatdoc! {r#"

@@ -1,6 +1,9 @@
 //! Tests for `unsupported-provider`, which reports a gantrycd tag that has no effect because
-//! gantrycd doesn't support the resource's provider. In a fixture, `#- path` starts a file and
-//! `^^^` marks an expected finding.
+//! gantrycd doesn't support the resource's provider.
+//!
+//! `check` asserts that a fixture has exactly the findings marked with
+//! `^^^ code: part of the message`, and none if it has no marks. `#- path` starts a file.
+//! `TWO_STACKS` adds the stacks `a` and `b`, which both call the module in `m`.
 
 use gantrycd_support::fixture::{TWO_STACKS, check};
 use indoc::{formatdoc, indoc};
@@ -36,6 +39,8 @@ fn tags_on_unsupported_providers_and_mirrors_are_reported() {
     "#});
 }
 
+/// The tag in the local isn't wrong, since it works for the queue. It gives the queue the same ID
+/// in both stacks, which explains the duplicate.
 #[test]
 fn tag_shared_with_a_supported_resource_is_reported_at_the_tags_argument() {
     check(&formatdoc! {r#"
@@ -44,8 +49,8 @@ fn tag_shared_with_a_supported_resource_is_reported_at_the_tags_argument() {
         locals {{
           tags = {{ "gantrycd:resource-identity" = "x" }}
         }}
-        resource "aws_sqs_queue" "of_use" {{
-        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ information duplicate-identity
+        resource "aws_sqs_queue" "supported" {{
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ information duplicate-identity
           tags = local.tags
         }}
         resource "azuread_storage_account" "s" {{
@@ -65,7 +70,7 @@ fn tag_is_reported_in_json_configuration() {
 }
 
 #[test]
-fn silent_if_the_provider_is_supported_or_unknown() {
+fn tag_is_not_reported_if_its_provider_may_be_supported_or_it_is_never_read() {
     check(indoc! {r#"
         #- main.tf
         terraform {
@@ -80,6 +85,7 @@ fn silent_if_the_provider_is_supported_or_unknown() {
         resource "some_thing" "unknown" {
           tags = { "gantrycd:resource-identity" = "x" }
         }
+        # `azuread` is unsupported, but none of these blocks has a tag that gantrycd would read.
         resource "azuread_thing" "other_tags" {
           tags = { Name = "gantrycd:resource-identity" }
         }

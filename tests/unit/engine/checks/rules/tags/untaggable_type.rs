@@ -1,6 +1,13 @@
-//! Tests for `untaggable-type`, which reports a gantrycd tag on a resource whose type doesn't
-//! support tags. In a fixture, `#- path` starts a file, `^^^` marks an expected finding and `$0` is
-//! the cursor. In a state, `untaggable` means that the resource has no tag attributes.
+//! Tests for `untaggable-type`, which reports a gantrycd tag on a resource whose type, such as
+//! `aws_kms_alias`, doesn't support tags. The identity tag `"null"` is meant to opt a resource out
+//! of duplicate detection, which an ignore comment can do instead.
+//!
+//! `check` asserts that a fixture has exactly the findings marked with
+//! `^^^ code: part of the message`, and none if it has no marks. `#- path` starts a file.
+//! `check_action` applies the quick fix at the cursor `$0` whose title contains the given text, and
+//! compares the resulting file. `TWO_STACKS` adds the stacks `a` and `b`, which both call the
+//! module in `m`. A state lists one resource per line, as its address and attributes, and
+//! `untaggable` if it has no tag attributes.
 
 use gantrycd_support::fixture::{
     TWO_STACKS, actions, check, check_action, check_with_syntax_errors,
@@ -39,6 +46,8 @@ fn tag_on_an_untaggable_type_is_reported() {
     "#});
 }
 
+/// Other resources in the state show that KMS aliases have gained tags, and that an unknown type
+/// has none.
 #[test]
 fn state_overrides_the_built_in_list_of_untaggable_types() {
     check(indoc! {r#"
@@ -86,6 +95,7 @@ fn type_is_not_called_untaggable_if_the_provider_may_be_a_mirror() {
           tags = { "gantrycd:resource-identity" = "null" }
         }
     "#};
+    // The same block, with a mark that expects `unsupported-provider` instead of `untaggable-type`.
     let unsupported = block.replace(
         "null\" }",
         "null\" }\n           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unsupported-provider",
@@ -125,7 +135,7 @@ fn type_is_not_called_untaggable_if_the_provider_may_be_a_mirror() {
 }
 
 #[test]
-fn silent_for_unknown_and_taggable_types() {
+fn tag_is_not_reported_if_the_type_may_support_tags_or_the_tag_is_never_read() {
     check(indoc! {r#"
         #- main.tf
         resource "aws_unheard_of" "x" {
@@ -138,6 +148,7 @@ fn silent_for_unknown_and_taggable_types() {
         resource "aws_kms_alias" "ignored" {
           tags = { "gantrycd:resource-identity" = "null" }
         }
+        # These two only mention the tag's key in a value.
         resource "aws_kms_alias" "other_tags" {
           tags = { Name = "gantrycd:resource-identity" }
         }
@@ -172,6 +183,8 @@ fn fix_replaces_the_tag_with_an_ignore_comment() {
     );
 }
 
+/// The `arn` of this resource belongs to another object, a secret. The resource therefore has no
+/// identity and is never compared, so there's nothing to ignore.
 #[test]
 fn ignore_comment_is_not_offered_for_a_resource_without_an_identity() {
     let block = indoc! {r#"
@@ -193,7 +206,7 @@ fn ignore_comment_is_not_offered_for_a_resource_without_an_identity() {
          identity anyway:",
     );
     check(&format!("#- main.tf\n{block}{state}"));
-    // The message doesn't say this if any instance of the block has an identity.
+    // The message omits "no identity anyway" if any instance has one. Here, only `a[1]` has an ARN.
     check(indoc! {r#"
         #- main.tf
         resource "aws_kms_alias" "a" {
@@ -237,6 +250,8 @@ fn tag_in_a_shared_map_is_reported_only_if_no_taggable_resource_uses_it() {
     let finding =
         "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: this affects 2 resources in 2 stacks.";
     check(&module(finding, ""));
+    // Once a queue or a provider uses the map too, the tag is useful. The alias is then reported
+    // for not receiving it.
     for other_use in [
         indoc! {r#"
             resource "aws_sqs_queue" "q" {

@@ -1,11 +1,15 @@
-//! Tests for resources that are matched by something other than their ID, such as DNS records by
-//! name and type, or Azure security rules by priority and direction.
+//! Tests conflicts between resources that are matched by something other than their ID, such as DNS
+//! records by name and type. `same-slot` is the finding for two stacks that compete for a name or
+//! setting that can exist only once.
+//!
+//! In a fixture, `#- path` starts a file. A state lists one resource per line, with attributes as
+//! `.NAME=VALUE`, and `untaggable` if it has no tag attributes.
 
 use gantrycd_checks as checks;
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
-const GROUP: &str = "/subscriptions/0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6/resourceGroups/g";
+const RESOURCE_GROUP: &str = "/subscriptions/0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6/resourceGroups/g";
 
 const PROVIDERS: &str = indoc! {r#"
     provider "aws" { region = "eu-west-1" }
@@ -13,8 +17,9 @@ const PROVIDERS: &str = indoc! {r#"
     provider "azurerm" { subscription_id = "0a1c2e30-5b4d-4c6e-8f90-a1b2c3d4e5f6" }
 "#};
 
-/// Returns the codes of the findings, or "" if there are none, when two applied stacks add the
-/// resources `a` and `b`.
+/// Adds the blocks `a` and `b` to two stacks, and returns the code of the resulting findings, or
+/// `""` if there are none. Each state contains only an output, which shows that the stack is
+/// deployed but hasn't created these resources yet.
 fn codes(a: &str, b: &str) -> String {
     let fixture = Fixture::new(&formatdoc! {"
         #- a/main.tf
@@ -34,6 +39,7 @@ fn codes(a: &str, b: &str) -> String {
 
 #[test]
 fn only_a_cname_conflicts_with_other_record_types_of_the_same_name() {
+    // Each closure builds a record of the given type for `a.shop.example`, in one of the clouds.
     let records: [&dyn Fn(&str) -> String; 3] = [
         &|kind| {
             formatdoc! {r#"
@@ -74,8 +80,10 @@ fn only_a_cname_conflicts_with_other_record_types_of_the_same_name() {
         assert_eq!(codes(&record("TXT"), &record("A")), "");
         assert_eq!(codes(&(record("AAAA") + &record("A")), &record("TXT")), "");
     }
+    // Route 53 allows several records with the same name and type if their set identifiers differ.
+    let route53_cname = records[0]("CNAME");
     let weighted =
-        |name| records[0]("CNAME").replace("}\n", &format!("set_identifier = \"{name}\"\n}}\n"));
+        |name| route53_cname.replace("}\n", &format!("set_identifier = \"{name}\"\n}}\n"));
     assert_eq!(codes(&weighted("blue"), &weighted("green")), "");
 }
 
@@ -107,11 +115,11 @@ fn private_endpoints_for_one_target_conflict_only_in_the_same_dns_zone() {
               name                = "{name}"
               resource_group_name = "g"
               private_service_connection {{
-                private_connection_resource_id = "{GROUP}/providers/Microsoft.KeyVault/vaults/v"
+                private_connection_resource_id = "{RESOURCE_GROUP}/providers/Microsoft.KeyVault/vaults/v"
                 subresource_names              = ["vault"]
               }}
               private_dns_zone_group {{
-                private_dns_zone_ids = ["{GROUP}/providers/Microsoft.Network/privateDnsZones/{zone}"]
+                private_dns_zone_ids = ["{RESOURCE_GROUP}/providers/Microsoft.Network/privateDnsZones/{zone}"]
               }}
             }}"#}
     };
@@ -122,10 +130,12 @@ fn private_endpoints_for_one_target_conflict_only_in_the_same_dns_zone() {
     assert_eq!(codes(&endpoint("a", "one"), &endpoint("b", "two")), "");
 }
 
-/// GitHub redirects a repository's old name, and its node ID doesn't change.
+/// Stack `a` renames the repository `shop` to `store`. That only deserves a note, because GitHub
+/// redirects the old name. The repository's node ID doesn't change at all.
 #[test]
-fn renamed_github_repository_is_a_note_if_used_by_name_and_silent_if_used_by_id() {
-    let severities = |row: &str, block: &str| {
+fn github_repository_rename_is_reported_only_if_another_stack_uses_the_old_name() {
+    // Returns the findings' severities if stack `b` contains `block` and `state_line`.
+    let severities = |state_line: &str, block: &str| {
         let fixture = Fixture::new(&formatdoc! {r#"
             #- a/main.tf
             provider "github" {{ owner = "acme" }}
@@ -136,7 +146,7 @@ fn renamed_github_repository_is_a_note_if_used_by_name_and_silent_if_used_by_id(
             provider "github" {{ owner = "acme" }}
             {block}
             #- b/terraform.tfstate
-            {row} untaggable
+            {state_line} untaggable
         "#});
         let findings = checks::run(&fixture.snapshot(), &Default::default());
         Vec::from_iter(findings.iter().map(|it| it.severity.as_str()))

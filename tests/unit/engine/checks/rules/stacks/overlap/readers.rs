@@ -1,18 +1,23 @@
-//! Tests for data sources that read a slot (a name that only one resource can occupy, such as a
-//! Kubernetes secret's) while another stack removes, renames or creates the resource in it.
+//! Tests the findings when stack `b` reads a Kubernetes secret with a data source, while stack `a`
+//! removes, renames or creates that secret.
+//!
+//! `workspace` builds the two stacks, each from `[configuration, state]`. A state line is an
+//! address followed by `.ATTRIBUTE=VALUE` pairs. `check` asserts that the findings are exactly
+//! those marked with `^^^ code: part of the message`, so a fixture without marks must have none.
 
 use gantrycd_checks as checks;
 use gantrycd_checks::Severity;
 use gantrycd_support::fixture::{Fixture, check};
-use indoc::indoc;
+use indoc::{formatdoc, indoc};
 
 use super::endpoints::provider;
-use super::{block, forget, workspace};
+use super::{forget, workspace};
 
 /// The secret `db` in the state of stack `a`.
-const OWNER: &str = "kubernetes_secret.x .metadata.name=db .metadata.namespace=default";
+const SECRET_STATE: &str = "kubernetes_secret.x .metadata.name=db .metadata.namespace=default";
 /// The data source for that secret in the state of stack `b`.
-const READER: &str = "data.kubernetes_secret_v1.x .metadata.name=db .metadata.namespace=default";
+const DATA_SOURCE_STATE: &str =
+    "data.kubernetes_secret_v1.x .metadata.name=db .metadata.namespace=default";
 
 /// Prepends a provider block, so that all stacks use the same cluster.
 pub(super) fn in_cluster(blocks: &str) -> String {
@@ -21,14 +26,17 @@ pub(super) fn in_cluster(blocks: &str) -> String {
 
 /// Returns a resource block for a secret whose name is the expression `name`.
 fn secret(name: &str) -> String {
-    block(
-        "kubernetes_secret",
-        &format!("metadata {{;name = {name};}}"),
-    )
+    formatdoc! {r#"
+        resource "kubernetes_secret" "x" {{
+          metadata {{
+            name = {name}
+          }}
+        }}
+    "#}
 }
 
 /// Like [`secret`], but returns a data source.
-fn reader(name: &str) -> String {
+fn data_source(name: &str) -> String {
     secret(name).replace(
         "resource \"kubernetes_secret",
         "data \"kubernetes_secret_v1",
@@ -38,24 +46,29 @@ fn reader(name: &str) -> String {
 #[test]
 fn data_source_is_reported_only_if_its_secret_may_no_longer_exist() {
     let (old, new) = ("\"db\"", "\"db-2\"");
-    let other_block = |name| secret(name).replace("\"x\"", "\"y\"");
+    let at_new_address = |name| secret(name).replace("\"x\"", "\"y\"");
+    let (deleted, warning) = (String::new, Some(Severity::Warning));
     // Each case is the new configuration of `a` and of `b`, and the severity of `breaks-reader`.
     for (a, b, expected) in [
-        (String::new(), reader(old), Some(Severity::Warning)),
-        (secret(new), reader(old), Some(Severity::Warning)),
-        (String::new(), reader("var.name"), Some(Severity::Warning)),
-        (
-            other_block("var.name"),
-            reader(old),
-            Some(Severity::Warning),
-        ),
-        (secret(old), reader(old), None),
-        (secret(new), reader(new), None),
-        (other_block(old), reader(old), None),
-        (forget("kubernetes_secret"), reader(old), None),
-        (String::new(), String::new(), None),
+        // The secret is deleted or renamed, but `b` still reads the old name.
+        (deleted(), data_source(old), warning),
+        (secret(new), data_source(old), warning),
+        // An unknown name doesn't show that `b` has switched, or that `a` recreates the secret.
+        (deleted(), data_source("var.name"), warning),
+        (at_new_address("var.name"), data_source(old), warning),
+        // The secret that `b` reads exists after the apply.
+        (secret(old), data_source(old), None),
+        (secret(new), data_source(new), None),
+        (at_new_address(old), data_source(old), None),
+        // `forget` returns a `removed` block that leaves the secret in the cluster.
+        (forget("kubernetes_secret"), data_source(old), None),
+        // Nothing reads the secret anymore.
+        (deleted(), deleted(), None),
     ] {
-        let text = workspace([&in_cluster(&a), OWNER], [&in_cluster(&b), READER]);
+        let text = workspace(
+            [&in_cluster(&a), SECRET_STATE],
+            [&in_cluster(&b), DATA_SOURCE_STATE],
+        );
         let findings = checks::run(&Fixture::new(&text).snapshot(), &Default::default());
         let found = findings.iter().find(|it| it.code == "breaks-reader");
         assert_eq!(found.map(|it| it.severity), expected, "{text}");
@@ -64,16 +77,23 @@ fn data_source_is_reported_only_if_its_secret_may_no_longer_exist() {
 
 #[test]
 fn renaming_a_secret_that_another_repository_reads_is_reported() {
-    let mark = "\"x\" {\n^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ breaks-reader: github.com/acme/payments";
+    let mark = indoc! {r#"
+        "x" {
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ breaks-reader: github.com/acme/payments"#};
     let a = in_cluster(&secret("\"db-2\"").replace("\"x\" {", mark));
-    let text = workspace([&a, OWNER], [&in_cluster(&reader("\"db\"")), READER]);
+    let text = workspace(
+        [&a, SECRET_STATE],
+        [&in_cluster(&data_source("\"db\"")), DATA_SOURCE_STATE],
+    );
+    // Files under this path form a second repository, known through the organization index.
     check(&text.replace("#- b/", "#- github.com/acme/payments/b/"));
 }
 
 #[test]
 fn new_data_source_waits_for_the_stack_that_creates_its_secret() {
-    let [a, b] = [secret, reader].map(|block| in_cluster(&block("\"db\"")));
-    check(&workspace([&a, OWNER], [&b, ""]));
+    let [a, b] = [secret, data_source].map(|block| in_cluster(&block("\"db\"")));
+    // There's nothing to wait for if `a` has already created the secret.
+    check(&workspace([&a, SECRET_STATE], [&b, ""]));
     let mark = indoc! {r#"
         "x" {
         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ apply-order: Apply stack `a` first: it creates this secret"#};

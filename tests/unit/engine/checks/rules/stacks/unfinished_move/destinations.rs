@@ -1,7 +1,14 @@
-//! Tests how `unfinished-move` pairs removed objects with new resources in other stacks. Each
-//! object moves to at most one destination, and each new resource comes from at most one origin.
-//! `stack` takes a name, the configuration and the state. `finish` applies the "Finish the move"
-//! fix and returns the edited text, and `assert_refused` checks why the fix isn't offered.
+//! Tests how `unfinished-move` works out which new resource in another stack corresponds to an
+//! object whose block was deleted.
+//!
+//! `stack(name, blocks, rows)` builds a stack in AWS account 111122223333, where each *row* is a
+//! resource in its state: an address followed by attributes. `pasted(blocks, rows)` builds stack
+//! `a` with only the rows and stack `b` with only the blocks, as after a cut and paste. Constants
+//! such as `KEY` and `KEY_ROW` are a resource's block and its row.
+//!
+//! `assert_findings` expects a prefix of `SEVERITY in STACK: TITLE` for each finding, and returns
+//! the messages. `finish` applies the "Finish the move" fix, asserts that it works, and returns the
+//! edited files. `assert_refused` expects part of the reason why there's no fix.
 
 use gantrycd_analysis::stack_moves;
 use gantrycd_support::fixture::Fixture;
@@ -12,11 +19,14 @@ use super::{KEY, KEY_ROW, VPC, VPC_ROWS, assert_findings, import, pasted, stack}
 
 #[test]
 fn moves_are_paired_within_each_environment() {
-    // 70 exceeds the limit of 64 possible origins, so they have to be narrowed down by name.
+    // In each environment `eN`, a KMS key moves from `eN/app` to `db/eN`. All the keys look alike,
+    // so only the stack names can pair them. 70 exceeds the limit of 64 possible origins for a
+    // resource.
     for count in [3, 70] {
-        let text = String::from_iter((0..count).map(|at| {
-            let row = KEY_ROW.replace("1234abcd", &format!("{at:08}"));
-            stack(&format!("e{at}/app"), &[], &[&row]) + &stack(&format!("db/e{at}"), &[KEY], &[])
+        let text = String::from_iter((0..count).map(|n| {
+            // Give each key its own ID.
+            let row = KEY_ROW.replace("1234abcd", &format!("{n:08}"));
+            stack(&format!("e{n}/app"), &[], &[&row]) + &stack(&format!("db/e{n}"), &[KEY], &[])
         }));
         let fixture = Fixture::new(&text);
         let snapshot = fixture.snapshot();
@@ -32,7 +42,8 @@ fn moves_are_paired_within_each_environment() {
 }
 
 #[test]
-fn nearest_of_two_possible_destinations_is_reported_without_a_fix() {
+fn move_with_two_possible_destinations_is_reported_for_the_nearer_one_without_a_fix() {
+    // A key leaves `prod/app`, and could have moved to `dev/db` or to its sibling `prod/db`.
     let text = |block: &str| {
         stack("prod/app", &[], &[KEY_ROW])
             + &stack("dev/db", &[KEY], &[])
@@ -60,6 +71,7 @@ fn for_each_keys_from_a_remote_output_identify_the_moved_instances() {
           name     = each.key
         }"#};
     let row = r#"aws_iam_role.team["red"] arn=arn:aws:iam::111122223333:role/red .name=red"#;
+    // Stack `c` provides the output, whose only key is `key`.
     let text = |key: &str| {
         let output = format!(r#"output "teams" {{ value = {{ {key} = 1 }} }}"#);
         pasted(&[blocks], &[row])
@@ -70,6 +82,7 @@ fn for_each_keys_from_a_remote_output_identify_the_moved_instances() {
             )
     };
     assert!(finish(&text("red")).contains(r#"to = aws_iam_role.team["red"]"#));
+    // The role `red` has no counterpart in `b`, so the user is referred to the manual procedure.
     assert_refused(
         &text("blue"),
         gantrycd_checks::steps::Recipe::MoveByHand.name(),
@@ -80,11 +93,14 @@ fn for_each_keys_from_a_remote_output_identify_the_moved_instances() {
 fn import_id_with_a_region_suffix_is_matched_to_its_object() {
     let text = |id: &str| {
         let import = import("aws_vpc.main", &format!("{id}@eu-west-1"));
-        stack("a", &[VPC], &[VPC_ROWS]) + &stack("b", &[VPC.lines().next().unwrap(), &import], &[])
+        let vpc_without_route_table = VPC.lines().next().unwrap();
+        stack("a", &[VPC], &[VPC_ROWS]) + &stack("b", &[vpc_without_route_table, &import], &[])
     };
+    // This is the VPC that `a` still manages, so importing it creates a duplicate.
     assert_findings(
         &text("vpc-0123456789abcdef0"),
         &["error in a", "error in b"],
     );
+    // This is an unrelated VPC.
     assert_findings(&text("vpc-0123456789abcdef1"), &[]);
 }

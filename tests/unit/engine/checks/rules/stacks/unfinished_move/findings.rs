@@ -1,6 +1,11 @@
-//! Tests the findings for resources that move from stack `a` to stack `b`. `stack` takes a name,
-//! the configuration and the *rows* (resource instances) in the state, and `pasted` cuts blocks
-//! from `a` and pastes them into `b`. Expected findings are prefixes of `SEVERITY in STACK: TITLE`.
+//! Tests the findings for resources that move from stack `a` to stack `b`.
+//!
+//! `stack(name, blocks, rows)` builds a stack in AWS account 111122223333, where each *row* is a
+//! resource in its state: an address followed by attributes. `pasted(blocks, rows)` builds stack
+//! `a` with only the rows and stack `b` with only the blocks, as after a cut and paste. Constants
+//! such as `KEY` and `KEY_ROW` are a resource's block and its row. `forget` returns a `removed`
+//! block that keeps the object. `assert_findings` expects a prefix of `SEVERITY in STACK: TITLE`
+//! for each finding, and returns the messages.
 
 use gantrycd_analysis::stack_moves;
 use gantrycd_checks as checks;
@@ -16,15 +21,26 @@ use super::{
 
 const ORDERS: &str = "aws_dynamodb_table.orders";
 
-/// Returns the apply order, such as `b | a` for "`b` first, then `a`", and whether it's safe.
-fn order(text: &str) -> (String, bool) {
+/// Returns the order in which to apply the stacks, such as `b | a` for "`b` first, then `a`".
+fn order(text: &str) -> String {
     let snapshot = Fixture::new(text).snapshot();
     let order = ApplyOrder::new(&snapshot, &snapshot.stacks.ids().collect());
     let waves = order
         .waves
         .iter()
         .map(|wave| String::from_iter(wave.iter().map(|it| it.name())));
-    (Vec::from_iter(waves).join(" | "), order.is_safe())
+    Vec::from_iter(waves).join(" | ")
+}
+
+/// Whether the stacks can be applied in some order without losing data.
+fn has_safe_order(text: &str) -> bool {
+    let snapshot = Fixture::new(text).snapshot();
+    ApplyOrder::new(&snapshot, &snapshot.stacks.ids().collect()).is_safe()
+}
+
+/// Comments out `allowed_account_ids`, so that the provider blocks no longer reveal the account.
+fn without_account(text: &str) -> String {
+    text.replace("allowed_account_ids", "# ids")
 }
 
 /// Returns stack `a`, which forgets the table with a `removed` block, and stack `b` with `blocks`.
@@ -42,11 +58,12 @@ fn move_of_several_resources_is_reported_once_in_each_stack() {
             "warning in b: Stack `a` destroys a table",
         ],
     );
+    // No apply order would save the table, so the message mustn't say which stack to apply first.
     assert!(
         messages.contains("also includes `aws_kms_key.main`") && !messages.contains("first"),
         "{messages}"
     );
-    assert!(!order(&text).1);
+    assert!(!has_safe_order(&text));
 }
 
 #[test]
@@ -58,6 +75,7 @@ fn missing_import_is_an_error_unless_creating_the_object_adopts_it() {
             "error in b: Stack `b` can't create this table",
         ],
     );
+    // Creating an SNS topic that already exists succeeds, and returns the existing one.
     let row = "aws_sns_topic.x arn=arn:aws:sns:eu-west-1:111122223333:x";
     let text = stack("a", &[&forget("aws_sns_topic.x")], &[row])
         + &stack(
@@ -72,14 +90,15 @@ fn missing_import_is_an_error_unless_creating_the_object_adopts_it() {
 }
 
 #[test]
-fn the_new_stack_imports_first_unless_it_needs_a_new_output() {
+fn importing_stack_is_applied_first_unless_it_needs_a_new_output_of_the_old_stack() {
     let import = import(ORDERS, "orders");
     let text = forgotten(&[TABLE, &import]);
     assert_findings(
         &text,
         &["information in a: Apply stack `b` first: it imports this table"],
     );
-    assert_eq!(order(&text), ("b | a".to_owned(), true));
+    assert_eq!(order(&text), "b | a");
+    assert!(has_safe_order(&text));
 
     let read = indoc! {r#"
         data "terraform_remote_state" "a" {
@@ -92,13 +111,15 @@ fn the_new_stack_imports_first_unless_it_needs_a_new_output() {
         output "old" { value = 1 }"#};
     let text = stack("a", &[&forget(ORDERS), outputs], &[TABLE_ROW, "output.old"])
         + &stack("b", &[TABLE, &import, read], &[]);
-    assert_eq!(order(&text), ("a | b".to_owned(), true));
+    assert_eq!(order(&text), "a | b");
+    assert!(has_safe_order(&text));
 }
 
 #[test]
-fn import_into_a_block_with_another_name_is_reported_as_a_destruction() {
+fn import_is_an_error_if_a_different_table_name_forces_replacement() {
     let by_id = import(ORDERS, "orders");
     let by_identity = by_id.replace(r#"id = "orders""#, r#"identity = { name = "orders" }"#);
+    // The imported table is called `orders`, but the block sets another `name`.
     for (name, import) in [
         ("b-orders", &by_id),
         ("order", &by_id),
@@ -106,7 +127,7 @@ fn import_into_a_block_with_another_name_is_reported_as_a_destruction() {
     ] {
         let table = TABLE.replace("= \"orders", &format!("= \"{name}"));
         let text = forgotten(&[&table, import]);
-        for text in [text.replace("allowed_account_ids", "# ids"), text] {
+        for text in [without_account(&text), text] {
             assert_findings(
                 &text,
                 &[
@@ -115,6 +136,8 @@ fn import_into_a_block_with_another_name_is_reported_as_a_destruction() {
                 ],
             );
         }
+        // It's also an error if no other stack managed the table, unless `name` changes are
+        // ignored.
         assert_findings(
             &stack("b", &[&table, import], &[]),
             &["error in b: Stack `b` imports this table and then destroys it"],
@@ -124,9 +147,11 @@ fn import_into_a_block_with_another_name_is_reported_as_a_destruction() {
             .replace('}', "\nlifecycle { ignore_changes = [name] }\n}");
         assert_findings(&stack("b", &[&ignoring, import], &[]), &[]);
     }
+    // These IDs match the block's name.
     for id in ["orders", "orders@eu-west-1"] {
         assert_findings(&stack("b", &[TABLE, &import(ORDERS, id)], &[]), &[]);
     }
+    // Terraform skips an import whose address is already in the state.
     assert_findings(
         &stack("b", &[TABLE, &import(ORDERS, "left-over")], &[TABLE_ROW]),
         &[],
@@ -134,14 +159,28 @@ fn import_into_a_block_with_another_name_is_reported_as_a_destruction() {
 }
 
 #[test]
-fn import_that_a_saved_plan_replaces_is_reported() {
-    let before = json!({"name": "orders", "id": "orders", "arn": "arn:aws:dynamodb:eu-west-1:111122223333:table/orders"});
-    let plan = json!({"format_version": "1.2", "planned_values": {}, "configuration": {}, "resource_changes": [{
-        "address": ORDERS, "mode": "managed", "type": "aws_dynamodb_table", "name": "orders",
-        "provider_name": "hashicorp/aws",
-        "change": {"actions": ["delete", "create"], "importing": {"id": "orders"},
-            "replace_paths": [["hash_key"]], "before": before, "after": {"name": "orders"}},
-    }]});
+fn import_is_an_error_if_the_saved_plan_replaces_the_imported_object() {
+    let before = json!({
+        "name": "orders",
+        "id": "orders",
+        "arn": "arn:aws:dynamodb:eu-west-1:111122223333:table/orders",
+    });
+    let plan = json!({
+        "format_version": "1.2",
+        "planned_values": {},
+        "configuration": {},
+        "resource_changes": [{
+            "address": ORDERS, "mode": "managed", "type": "aws_dynamodb_table", "name": "orders",
+            "provider_name": "hashicorp/aws",
+            "change": {
+                "actions": ["delete", "create"],
+                "importing": {"id": "orders"},
+                "replace_paths": [["hash_key"]],
+                "before": before,
+                "after": {"name": "orders"},
+            },
+        }],
+    });
     let snapshot = Fixture::new(&forgotten(&[TABLE, &import(ORDERS, "orders")]))
         .snapshot_with_plan("b", &plan);
     let findings = run_without_data_loss(&snapshot, &Default::default());
@@ -162,6 +201,7 @@ fn move_of_an_object_with_a_generated_id_is_reported_as_uncertain() {
         &["warning in a: Stack `a` destroys a key", "warning in b"],
     );
     assert!(messages.contains("looks like a move, but may not be one"));
+    // Recreating a VPC loses nothing, so the severity is lower.
     assert_findings(
         &pasted(&[VPC], &[VPC_ROWS]),
         &["information in a: Stack `a` destroys", "information in b"],
@@ -169,7 +209,7 @@ fn move_of_an_object_with_a_generated_id_is_reported_as_uncertain() {
 }
 
 #[test]
-fn different_account_region_address_or_argument_rules_out_a_move() {
+fn new_resource_that_differs_from_the_deleted_one_is_not_reported_as_a_move() {
     let a = stack("a", &[], &[KEY_ROW, VPC_ROWS, TABLE_ROW]);
     // Each case is the pasted block, and a text replacement that is applied to stack `b`.
     for (block, old, new) in [
@@ -187,6 +227,7 @@ fn different_account_region_address_or_argument_rules_out_a_move() {
             &[],
         );
     }
+    // Stack `b` already has a key of its own at this address.
     assert_findings(
         &(a + &stack("b", &[KEY], &[&KEY_ROW.replace("1234abcd", "ffffffff")])),
         &[],
@@ -194,9 +235,10 @@ fn different_account_region_address_or_argument_rules_out_a_move() {
 }
 
 #[test]
-fn unknown_account_or_state_lowers_the_severity() {
+fn severity_is_lower_if_the_account_or_state_of_the_new_stack_is_unknown() {
+    // The block's label changes, so only the table's name links it to the old one.
     let renamed = TABLE.replacen("orders", "renamed", 1);
-    let text = pasted(&[&renamed], &[TABLE_ROW]).replace("allowed_account_ids", "# ids");
+    let text = without_account(&pasted(&[&renamed], &[TABLE_ROW]));
     assert!(
         assert_findings(&text, &["warning in a", "warning in b"]).contains("different accounts")
     );
@@ -216,13 +258,14 @@ fn unknown_account_or_state_lowers_the_severity() {
         &["warning in a", "warning in b"],
     );
     assert!(messages.contains("no state is available for stack `b`"));
-    let split_off =
-        unfetched(pasted(&[TABLE], &[TABLE_ROW])).replace("allowed_account_ids", "# ids");
-    assert_findings(&split_off, &["warning in a", "warning in b"]);
+    let both_unknown = without_account(&unfetched(pasted(&[TABLE], &[TABLE_ROW])));
+    assert_findings(&both_unknown, &["warning in a", "warning in b"]);
+    // Stack `b` may already have the table in its state, in which case it needs no import.
     assert_findings(
         &unfetched(forgotten(&[TABLE])),
         &["information in a", "information in b"],
     );
+    // Stack `b` has been initialized, but has neither a backend nor a state.
     let new_directory = pasted(&[TABLE], &[TABLE_ROW]).replace(
         "#- b/terraform.tfstate\noutput.x",
         "#- b/.terraform.lock.hcl",
@@ -239,9 +282,12 @@ fn unknown_account_or_state_lowers_the_severity() {
 fn allow_comment_suppresses_the_finding_only_for_its_own_resource() {
     let comment = "# gantrycd-ls: allow unfinished-move";
     let text = pasted(&[comment, TABLE], &[TABLE_ROW]);
+    // Recreating the table is now intended, but its name is taken until `a` has destroyed it.
     let wait = "information in b: Apply stack `a` first: it destroys the old table";
     assert_findings(&text, &[wait]);
-    assert_eq!(order(&text), ("a | b".to_owned(), true));
+    assert_eq!(order(&text), "a | b");
+    assert!(has_safe_order(&text));
+    // The comment doesn't cover the key.
     let text = pasted(&[comment, TABLE, KEY], &[TABLE_ROW, KEY_ROW]);
     assert_findings(
         &text,
@@ -307,6 +353,7 @@ fn import_is_reported_if_a_new_random_suffix_forces_its_replacement() {
         messages.contains("`name` gets a new value from `random_id.s`"),
         "{messages}"
     );
+    // Importing the suffix doesn't help if it has `keepers`, which an import can't read.
     let imported = text.replace("locals", &(import("random_id.s", "AAAA") + "\nlocals"));
     assert_findings(
         &imported.replace("{}", "{ keepers = { a = 1 } }"),
@@ -317,8 +364,11 @@ fn import_is_reported_if_a_new_random_suffix_forces_its_replacement() {
         ],
     );
     for harmless in [
+        // The suffix is imported too.
         imported,
+        // The suffix is unknown, so it may be unchanged.
         text.replace("random_id.s.hex", "data.x.y.hex"),
+        // The suffix is already in the state of `b`, which is the fixture's last file.
         format!("{text}random_id.s\n"),
     ] {
         assert_findings(&harmless, &["information in a: Apply stack `b` first"]);
@@ -339,6 +389,8 @@ fn volume_with_different_encryption_is_not_considered_moved() {
 
 #[test]
 fn help_suggests_reviewing_the_plan_if_the_old_stack_may_drop_the_object() {
+    // With an unknown `count`, stack `a` may or may not keep the table. In both cases, the errors
+    // report that the two stacks declare the same table.
     let optional = TABLE
         .replace('{', "{\ncount = var.n\n")
         .replace('}', "\n}\nvariable \"n\" {}");
@@ -377,8 +429,8 @@ fn apply_order_finding_warns_against_applying_a_stack_with_an_unfinished_move() 
 }
 
 const CLUSTER: &str = r#"provider "kubernetes" { host = "https://k.acme.example" }"#;
-const CLAIM: &str = "kubernetes_persistent_volume_claim.p";
-const CLAIM_BLOCK: &str = indoc! {r#"
+const VOLUME_CLAIM: &str = "kubernetes_persistent_volume_claim.p";
+const VOLUME_CLAIM_BLOCK: &str = indoc! {r#"
     resource "kubernetes_persistent_volume_claim" "p" {
       metadata {
         name      = "files"
@@ -387,22 +439,30 @@ const CLAIM_BLOCK: &str = indoc! {r#"
     }"#};
 
 #[test]
-fn volume_claim_is_reported_if_pasted_renamed_or_its_namespace_is_destroyed() {
-    let row = format!("{CLAIM} .id=shop/files .metadata.name=files .metadata.namespace=shop");
-    let versioned = CLAIM_BLOCK.replace("claim", "claim_v1");
+fn move_that_would_destroy_a_persistent_volume_claim_is_reported() {
+    let row =
+        format!("{VOLUME_CLAIM} .id=shop/files .metadata.name=files .metadata.namespace=shop");
+    // The claim is pasted into `b`, as the equivalent `_v1` resource type.
+    let versioned = VOLUME_CLAIM_BLOCK.replace("claim", "claim_v1");
     let text = stack("a", &[CLUSTER], &[&row]) + &stack("b", &[CLUSTER, &versioned], &[]);
     assert_findings(&text, &["error in a: Stack `a` destroys", "warning in b"]);
 
+    // With `removed` and `import` blocks, the move is safe unless the claim's name changes.
     let finished = stack(
         "b",
-        &[CLUSTER, CLAIM_BLOCK, &import(CLAIM, "shop/files")],
+        &[
+            CLUSTER,
+            VOLUME_CLAIM_BLOCK,
+            &import(VOLUME_CLAIM, "shop/files"),
+        ],
         &[],
-    ) + &stack("a", &[CLUSTER, &forget(CLAIM)], &[&row]);
+    ) + &stack("a", &[CLUSTER, &forget(VOLUME_CLAIM)], &[&row]);
     assert_findings(&finished, &["information in a: Apply stack `b` first"]);
     assert_findings(
         &finished.replace(r#""files""#, r#""other""#),
         &["information in a", "error in b: Stack `b` imports"],
     );
+    // This line adds the namespace to the state of `a`. Nothing declares it, so `a` destroys it.
     let with_parent = finished + "kubernetes_namespace.n .id=shop .metadata.name=shop\n";
     let findings =
         run_without_data_loss(&Fixture::new(&with_parent).snapshot(), &Default::default());
@@ -415,6 +475,7 @@ fn volume_claim_is_reported_if_pasted_renamed_or_its_namespace_is_destroyed() {
 
 #[test]
 fn stack_without_a_local_state_is_assumed_to_be_new_if_the_old_stack_has_one() {
+    // Stack `b` uses the local backend, but has no state file.
     let text = forgotten(&[TABLE]).replace(
         "#- b/terraform.tfstate\noutput.x",
         indoc! {r#"
@@ -435,5 +496,6 @@ fn stack_without_a_local_state_is_assumed_to_be_new_if_the_old_stack_has_one() {
             "warning in b: Stack `b` can't create this table",
         ],
     );
-    assert_eq!(order(&text.replace(&forget(ORDERS), "")).0, "a | b");
+    // Without the `removed` block, `a` has to destroy the table before `b` can create it.
+    assert_eq!(order(&text.replace(&forget(ORDERS), "")), "a | b");
 }

@@ -1,7 +1,12 @@
 //! Tests the "Finish the move" fix, which adds `removed` blocks to the old stack and `import`
-//! blocks to the new one. `stack` takes a name, the configuration and the *rows* (resource
-//! instances) in the state. `pasted` cuts blocks from stack `a` and pastes them into `b`, and
-//! `forget` returns a `removed` block.
+//! blocks to the new one.
+//!
+//! `stack(name, blocks, rows)` builds a stack in AWS account 111122223333, where each *row* is a
+//! resource in its state: an address followed by attributes. `pasted(blocks, rows)` builds stack
+//! `a` with only the rows and stack `b` with only the blocks, as after a cut and paste. Constants
+//! such as `KEY` and `KEY_ROW` are a resource's block and its row. `forget` returns a `removed`
+//! block that keeps the object. `#- path` starts another file, and `a@prod` is stack `a` in the
+//! Terraform workspace `prod`.
 
 use std::collections::BTreeSet;
 
@@ -17,13 +22,15 @@ use super::{
 };
 
 /// Applies the fix, which must be the only one that the findings offer, and returns the text of the
-/// edited files. Asserts that nothing but notes about the apply order remain afterwards.
+/// edited files. Asserts that only notes about the apply order remain afterwards, with both Windows
+/// and Unix line endings.
 #[track_caller]
 pub(super) fn finish(text: &str) -> String {
     let mut written = String::new();
     for fixture in [Fixture::windows(text), Fixture::new(text)] {
         let snapshot = fixture.snapshot();
         let findings = run_without_data_loss(&snapshot, &Default::default());
+        // Every finding must offer the same single fix.
         let mut fixes = Vec::from_iter(findings.iter().map(|it| it.fixes(&snapshot)));
         fixes.dedup();
         let refusal = finish_first_move(&snapshot).err();
@@ -33,6 +40,7 @@ pub(super) fn finish(text: &str) -> String {
             summarize(&findings)
         );
         let fix = &fixes[0][0];
+        // Only safe fixes are applied without asking, and this one needs a review.
         assert!(!fix.is_safe);
         written.clear();
         for path in BTreeSet::from_iter(fix.edits.iter().map(|it| &it.location.path)) {
@@ -42,11 +50,11 @@ pub(super) fn finish(text: &str) -> String {
             written += &new;
         }
         let after = run_without_data_loss(&fixture.snapshot(), &Default::default());
-        let is_wait = |it: &Finding| {
+        let is_apply_order_note = |it: &Finding| {
             it.severity == Severity::Information && it.text.title.contains("first: it imports")
         };
         assert!(
-            !after.is_empty() && after.iter().all(is_wait),
+            !after.is_empty() && after.iter().all(is_apply_order_note),
             "{:#?}\n{written}",
             summarize(&after)
         );
@@ -62,7 +70,7 @@ pub(super) fn assert_refused(text: &str, cause: &str) {
     let result = finish_first_move(&snapshot);
     let refusal = result
         .err()
-        .expect("the move has a fix")
+        .expect("the fix should be refused")
         .describe()
         .to_string();
     assert!(refusal.contains(cause), "{refusal}");
@@ -93,6 +101,8 @@ fn only_the_missing_blocks_are_written() {
         forget("aws_dynamodb_table.orders"),
         import("aws_dynamodb_table.orders", "orders"),
     );
+    // The table's move starts with neither block, with only `removed`, or with both. The VPC's
+    // always needs both.
     for (in_a, in_b) in [("", ""), (&*removed, ""), (&*removed, &*imported)] {
         let written = finish(
             &(stack("a", &[in_a], &[TABLE_ROW, VPC_ROWS]) + &stack("b", &[TABLE, VPC, in_b], &[])),
@@ -119,10 +129,12 @@ fn module_call_is_moved_as_a_whole_even_under_a_new_name() {
         written.contains(&forget("module.db"))
             && written.contains("to = module.orders.aws_kms_key.main")
     );
+    // The module no longer declares the key, so neither stack would manage it.
     assert_refused(
         &format!("{text}#- m/main.tf\n{TABLE}\n"),
         "`module.db.aws_kms_key.main`: stack `a` would forget it too",
     );
+    // If the module isn't installed, the move is still reported, but can't be fixed.
     let text = pasted(&[r#"module "db" { source = "acme/db/aws" }"#], &[&rows]);
     assert_refused(
         &text,
@@ -138,10 +150,13 @@ fn moving_a_resource_back_deletes_its_old_removed_block() {
     let text =
         stack("a", &[&old_import], &[TABLE_ROW]) + &stack("b", &[&table, &other, TABLE], &[]);
     let written = finish(&text);
+    // Each `main.tf` starts with a provider block, and the one in `b` comes last.
     let (_, in_b) = written.rsplit_once("provider").unwrap();
     assert!(!in_b.contains(&table) && in_b.contains(&other), "{written}");
+    // The old `import` block is deleted from `a`, and an identical one is added to `b`.
     assert_eq!(written.matches(&old_import).count(), 1, "{written}");
 
+    // Likewise, the `removed` block for a module is deleted from `b` and added to `a`.
     let (call, row) = (
         r#"module "db" { source = "../m" }"#,
         format!("module.db.{TABLE_ROW}"),
@@ -173,14 +188,14 @@ fn fix_is_refused_if_the_new_address_is_the_source_of_a_moved_block() {
 /// its own.
 #[test]
 fn single_instance_is_renamed_with_a_moved_block_before_it_is_removed() {
-    let rest = indoc! {r#"
+    let left_in_a = indoc! {r#"
         resource "aws_dynamodb_table" "all" {
           for_each = toset(["sales"])
           name = each.key
         }"#};
     let row = TABLE_ROW.replacen(".orders", r#".all["orders"]"#, 1);
     let written = finish(
-        &(stack("a", &[rest], &[&row, &row.replace("orders", "sales")])
+        &(stack("a", &[left_in_a], &[&row, &row.replace("orders", "sales")])
             + &stack("b", &[TABLE], &[])),
     );
     assert!(
@@ -209,6 +224,7 @@ fn each_workspace_imports_its_own_object() {
     assert!(written.contains(
         r#"{ "default" = "default", "prod" = "prod" } : name => id if name == terraform.workspace"#
     ));
+    // If `b` has no `prod` workspace, nothing would import that workspace's table.
     assert_refused(&text, "stack `a@prod` would forget it too");
 }
 
@@ -236,6 +252,7 @@ fn fix_adds_generate_blocks_to_terragrunt_units_instead_of_editing_modules() {
     assert!(
         written.contains(r#"generate "moved_out""#) && written.contains(r#"generate "moved_in""#)
     );
+    // The provider blocks are in the modules, so this shows that neither module was edited.
     assert!(!written.contains("provider"));
 }
 
@@ -252,7 +269,7 @@ fn import_id_includes_the_region_that_the_resource_sets() {
 }
 
 #[test]
-fn fix_moves_a_bucket_setting_too_and_is_refused_if_it_is_left_behind() {
+fn fix_requires_bucket_versioning_to_move_along_with_its_bucket() {
     let bucket = r#"resource "aws_s3_bucket" "x" { bucket = "files" }"#;
     let rows = [
         "aws_s3_bucket.x arn=arn:aws:s3:::files .id=files .bucket=files",
@@ -268,8 +285,10 @@ fn fix_moves_a_bucket_setting_too_and_is_refused_if_it_is_left_behind() {
         &pasted(&[bucket], &rows),
         "`aws_s3_bucket_versioning.x`: a moved object may need it",
     );
+    // A `removed` block with `destroy = true` shows that the setting is dropped on purpose.
     let intended = forget("aws_s3_bucket_versioning.x").replace("false", "true");
     finish(&(stack("a", &[&intended], &rows) + &stack("b", &[bucket], &[])));
+    // Bucket names are global, so the move is detected across accounts, but the fix is refused.
     let elsewhere = stack("b", &[bucket], &[]).replace("111122223333", "444455556666");
     assert_refused(
         &(stack("a", &[], &rows[..1]) + &elsewhere),
@@ -293,6 +312,7 @@ fn refused_fix_explains_the_reason() {
             ),
             "`aws_new_type.x`: the import ID format for this type is unknown",
         ),
+        // An import can't recover an access key's secret.
         (
             pasted(
                 &[TABLE, r#"resource "aws_iam_access_key" "x" {}"#],
@@ -300,6 +320,7 @@ fn refused_fix_explains_the_reason() {
             ),
             "`aws_iam_access_key.x`: ",
         ),
+        // The table is encrypted with a key that `a` would destroy.
         (
             pasted(&[TABLE], &[&encrypted, KEY_ROW]),
             "`aws_kms_key.main`: a moved object may need it",
@@ -312,6 +333,7 @@ fn refused_fix_explains_the_reason() {
             pasted(&[KEY], &[KEY_ROW]) + &stack("c", &[KEY], &[]),
             "one of the resources could just as well have moved to or from stack `c`",
         ),
+        // `removed` blocks need Terraform 1.7, and `import` blocks need 1.5.
         (
             format!("{table}#- a/.terraform-version\n1.6.0\n"),
             "`removed` blocks",
@@ -327,12 +349,16 @@ fn refused_fix_explains_the_reason() {
 
 #[test]
 fn resource_in_a_module_instance_is_renamed_before_it_is_removed() {
-    let rest = indoc! {r#"
+    let left_in_a = indoc! {r#"
         module "all" {
           source = "../m"
           for_each = {}
         }"#};
-    let a = stack("a", &[rest], &[&format!(r#"module.all["p"].{TABLE_ROW}"#)]);
+    let a = stack(
+        "a",
+        &[left_in_a],
+        &[&format!(r#"module.all["p"].{TABLE_ROW}"#)],
+    );
     let written = finish(&format!(
         "{a}{}#- m/main.tf\n{TABLE}\n",
         stack("b", &[TABLE], &[])
@@ -354,6 +380,7 @@ fn fix_is_refused_if_the_new_directory_lacks_the_workspace_of_the_old_stack() {
     "};
     assert_findings(&text, &["warning in a@orders", "warning in b"]);
     assert_refused(&text, "stack `b` has no known workspace `orders`");
+    // A table with a different name isn't a move at all.
     assert_findings(&text.replace("terraform.workspace", "\"sales\""), &[]);
 }
 
@@ -386,7 +413,7 @@ fn kms_keys_are_imported_into_the_workspace_with_the_same_name() {
 
 #[test]
 fn import_is_limited_to_its_workspace_even_if_only_one_is_known() {
-    let text = |new: &str| {
+    let text = |workspace_of_b: &str| {
         formatdoc! {"
             #- a/main.tf
             {AWS}
@@ -394,7 +421,7 @@ fn import_is_limited_to_its_workspace_even_if_only_one_is_known() {
             {KEY_ROW}
             #- b/main.tf
             {AWS}{KEY}
-            #- b/terraform.tfstate.d/{new}/terraform.tfstate
+            #- b/terraform.tfstate.d/{workspace_of_b}/terraform.tfstate
             output.x
         "}
     };
@@ -412,8 +439,10 @@ fn import_uses_the_name_from_the_state_if_changes_to_it_are_ignored() {
     assert!(finish(&pasted(&[table], &[TABLE_ROW])).contains(r#"id = "orders""#));
 }
 
+/// The workspaces of `all` share their files, so a block written for one environment would also
+/// take effect in the other.
 #[test]
-fn a_move_between_workspaces_and_directories_is_refused() {
+fn fix_is_refused_if_only_one_side_of_the_move_uses_workspaces() {
     let row = |name: &str| {
         TABLE_ROW
             .replace("=orders", &format!("={name}"))
@@ -429,6 +458,8 @@ fn a_move_between_workspaces_and_directories_is_refused() {
     };
     let refusal = "don't all move to or from the same directory";
 
+    // In `merged`, the tables move from the directories `dev` and `prod` into workspaces of `all`.
+    // In `split`, they move the other way.
     let mut merged = format!("#- all/main.tf\n{AWS}{}\n", table("terraform.workspace"));
     let mut split = format!("#- all/main.tf\n{AWS}");
     for name in ["dev", "prod"] {

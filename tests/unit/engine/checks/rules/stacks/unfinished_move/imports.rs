@@ -1,7 +1,13 @@
-//! Tests for moving resources with arguments that an import doesn't read, which can make the next
-//! apply replace the object or overwrite a secret. `pasted` cuts blocks from stack `a` and pastes
-//! them into `b`, and `finish` applies the "Finish the move" fix and returns the edited text.
-//! Expected findings are prefixes of `SEVERITY in STACK: TITLE`.
+//! Tests moves of resources with arguments that `terraform import` can't read from the cloud. The
+//! next apply sees such an argument as new, and may replace the object or overwrite a secret.
+//!
+//! `stack(name, blocks, rows)` builds a stack in AWS account 111122223333, where each *row* is a
+//! resource in its state: an address followed by attributes. `pasted(blocks, rows)` builds stack
+//! `a` with only the rows and stack `b` with only the blocks, as after a cut and paste. `forget`
+//! returns a `removed` block that keeps the object. `assert_findings` expects a prefix of
+//! `SEVERITY in STACK: TITLE` for each finding, and returns the messages. `finish` applies the
+//! "Finish the move" fix, asserts that it works, and returns the edited files. `assert_refused`
+//! expects part of the reason why there's no fix.
 
 use std::time::SystemTime;
 
@@ -28,7 +34,7 @@ const PARAMETER: &str = indoc! {r#"
 const PARAMETER_ROW: &str = "aws_ssm_parameter.key .id=key .name=key \
                              arn=arn:aws:ssm:eu-west-1:111122223333:parameter/key";
 /// An argument that an import doesn't read, and that forces replacement when it changes.
-const SNAPSHOT: &str = "  snapshot_identifier = \"last\"\n";
+const SNAPSHOT_ARGUMENT: &str = "  snapshot_identifier = \"last\"\n";
 
 /// Returns the resource block for [`DATABASE`], with `lines` added to its body.
 fn database(lines: &str) -> String {
@@ -38,8 +44,8 @@ fn database(lines: &str) -> String {
         {lines}}}"#}
 }
 
-/// Returns stack `b`, which declares `block` and imports an object that no other stack manages.
-fn adopted(block: &str, address: &str, id: &str) -> String {
+/// Returns stack `b`, which declares `block` and imports the object `id` at `address`.
+fn importing_stack(block: &str, address: &str, id: &str) -> String {
     stack("b", &[block, &import(address, id)], &[])
 }
 
@@ -47,13 +53,27 @@ fn adopted(block: &str, address: &str, id: &str) -> String {
 /// the attributes that force replacement.
 fn plan(actions: &[&str], replacing: &[&str]) -> serde_json::Value {
     let paths = Vec::from_iter(replacing.iter().map(|name| [name]));
-    let values = json!({"cluster_identifier": "shop", "arn": "arn:aws:rds:eu-west-1:111122223333:cluster:shop"});
-    json!({"format_version": "1.2", "planned_values": {}, "configuration": {}, "prior_state": {"values": {}}, "resource_changes": [{
-        "address": DATABASE, "mode": "managed", "type": "aws_rds_cluster", "name": "main",
-        "provider_name": "hashicorp/aws",
-        "change": {"actions": actions, "importing": {"id": "shop"},
-            "replace_paths": paths, "before": values, "after": values},
-    }]})
+    let values = json!({
+        "cluster_identifier": "shop",
+        "arn": "arn:aws:rds:eu-west-1:111122223333:cluster:shop",
+    });
+    json!({
+        "format_version": "1.2",
+        "planned_values": {},
+        "configuration": {},
+        "prior_state": {"values": {}},
+        "resource_changes": [{
+            "address": DATABASE, "mode": "managed", "type": "aws_rds_cluster", "name": "main",
+            "provider_name": "hashicorp/aws",
+            "change": {
+                "actions": actions,
+                "importing": {"id": "shop"},
+                "replace_paths": paths,
+                "before": values,
+                "after": values,
+            },
+        }],
+    })
 }
 
 #[test]
@@ -91,7 +111,7 @@ fn fix_adds_ignore_changes_to_any_form_of_lifecycle_block() {
             "[\n      snapshot_identifier,\n      tags,\n    ]",
         ),
     ] {
-        let block = database(&format!("{SNAPSHOT}{lifecycle}"));
+        let block = database(&format!("{SNAPSHOT_ARGUMENT}{lifecycle}"));
         let written = finish(&pasted(&[&block], &[DATABASE_ROW]));
         let reason = "  # An import cannot read `snapshot_identifier`, so the apply would replace";
         assert!(
@@ -101,12 +121,13 @@ fn fix_adds_ignore_changes_to_any_form_of_lifecycle_block() {
     }
     let on_one_line = r#"resource "aws_rds_cluster" "main" { snapshot_identifier = "last" }"#;
     assert!(finish(&pasted(&[on_one_line], &[DATABASE_ROW])).contains("ignore_changes"));
+    // Without the argument, there's nothing to ignore.
     assert!(!finish(&pasted(&[&database("")], &[DATABASE_ROW])).contains("ignore_changes"));
 }
 
 #[test]
 fn existing_import_is_an_error_until_ignore_changes_covers_the_argument() {
-    let (block, imported) = (database(SNAPSHOT), import(DATABASE, "shop"));
+    let (block, imported) = (database(SNAPSHOT_ARGUMENT), import(DATABASE, "shop"));
     let old = stack("a", &[&forget(DATABASE)], &[DATABASE_ROW]);
     let text = old + &stack("b", &[&block, &imported], &[]);
     let error = "error in b: Stack `b` imports this cluster from stack `a` and then destroys it";
@@ -115,9 +136,11 @@ fn existing_import_is_an_error_until_ignore_changes_covers_the_argument() {
         messages.contains("ignore_changes = [snapshot_identifier]"),
         "{messages}"
     );
+    // The fix doesn't add a second `import` block.
     assert_eq!(finish(&text).matches("import {").count(), 1);
 
-    let fixture = Fixture::new(&adopted(&block, DATABASE, "shop"));
+    // The error and its fix also apply if the cluster doesn't come from another stack.
+    let fixture = Fixture::new(&importing_stack(&block, DATABASE, "shop"));
     let snapshot = fixture.snapshot();
     let findings = run_without_data_loss(&snapshot, &Default::default());
     assert_eq!(summarize(&findings), [error.replace(" from stack `a`", "")]);
@@ -126,6 +149,7 @@ fn existing_import_is_an_error_until_ignore_changes_covers_the_argument() {
     std::fs::write(path, gantrycd_support::fixture::apply_edits(path, edits)).unwrap();
     assert!(run_without_data_loss(&fixture.snapshot(), &Default::default()).is_empty());
 
+    // Once the cluster is in the state of `b`, the `import` block has no effect.
     assert_findings(&stack("b", &[&block, &imported], &[DATABASE_ROW]), &[]);
 }
 
@@ -142,6 +166,7 @@ fn argument_is_reported_only_if_it_differs_from_the_value_an_import_assumes() {
             "bootstrap_cluster_creator_admin_permissions = {value}"
         ))
     };
+    // An import records both `bootstrap_*` arguments as `true`.
     for (lines, is_reported) in [
         (String::new(), false),
         ("bootstrap_self_managed_addons = true".to_owned(), false),
@@ -149,6 +174,7 @@ fn argument_is_reported_only_if_it_differs_from_the_value_an_import_assumes() {
         ("bootstrap_self_managed_addons = false".to_owned(), true),
         (creator(true), false),
         (creator(false), true),
+        // Omitting this argument from an `access_config` block also differs from `true`.
         (access(""), true),
     ] {
         let block = formatdoc! {r#"
@@ -156,21 +182,23 @@ fn argument_is_reported_only_if_it_differs_from_the_value_an_import_assumes() {
               name = "k"
               {lines}
             }}"#};
-        let expected = ["error in b: Stack `b` imports this cluster and then destroys it"];
-        let text = adopted(&block, "aws_eks_cluster.k", "k");
-        assert_findings(&text, &expected[..usize::from(is_reported)]);
+        let error = "error in b: Stack `b` imports this cluster and then destroys it";
+        let expected: &[&str] = if is_reported { &[error] } else { &[] };
+        assert_findings(&importing_stack(&block, "aws_eks_cluster.k", "k"), expected);
     }
 }
 
+/// An import may store `user_data_base64` as `user_data`, so both appear to change. That only
+/// replaces the instance if `user_data_replace_on_change` is set.
 #[test]
-fn user_data_is_reported_with_replace_on_change_until_both_forms_are_ignored() {
+fn import_of_an_instance_is_an_error_if_its_user_data_forces_replacement() {
     let machine = |lines: &str| {
         let block = formatdoc! {r#"
             resource "aws_instance" "m" {{
               user_data_base64 = "YQ=="
               {lines}
             }}"#};
-        adopted(&block, "aws_instance.m", "i-0123456789abcdef0")
+        importing_stack(&block, "aws_instance.m", "i-0123456789abcdef0")
     };
     assert_findings(&machine(""), &[]);
     let ignoring = |entries: &str| {
@@ -185,6 +213,8 @@ fn user_data_is_reported_with_replace_on_change_until_both_forms_are_ignored() {
 #[test]
 fn unknown_argument_is_a_warning_only_if_the_old_state_has_a_value() {
     let block = database("  snapshot_identifier = var.snapshot\n");
+    // `variable` is the variable block's body, and `recorded` the argument's value in the old
+    // state.
     let text = |variable: &str, recorded: &str| {
         let row = format!("{DATABASE_ROW} .snapshot_identifier={recorded}");
         let variable = format!(r#"variable "snapshot" {{ {variable} }}"#);
@@ -207,21 +237,22 @@ fn import_that_would_overwrite_a_write_only_secret_is_reported_and_fixed() {
     let text = pasted(&[PARAMETER], &[PARAMETER_ROW]);
     assert!(finish(&text).contains("ignore_changes = [value_wo_version]"));
     assert_findings(
-        &adopted(PARAMETER, "aws_ssm_parameter.key", "key"),
+        &importing_stack(PARAMETER, "aws_ssm_parameter.key", "key"),
         &["error in b: Stack `b` imports this parameter and then overwrites its secret"],
     );
 }
 
 #[test]
-fn fix_is_refused_if_the_block_is_shared_with_another_stack_or_overridden() {
+fn fix_is_refused_if_ignore_changes_cannot_safely_be_added_to_the_block() {
     let call = r#"module "m" { source = "../m" }"#;
     let module = |block: &str, row: &str| {
         pasted(&[call], &[&format!("module.m.{row}")]) + &format!("#- m/main.tf\n{block}\n")
     };
     let (secret, restored) = (
         module(PARAMETER, PARAMETER_ROW),
-        module(&database(SNAPSHOT), DATABASE_ROW),
+        module(&database(SNAPSHOT_ARGUMENT), DATABASE_ROW),
     );
+    // The fix can edit a module that only this stack calls, but not once `c` calls it too.
     finish(&secret);
     let other_row = format!("module.m.{PARAMETER_ROW}").replace("111122223333", "444455556666");
     let other = stack("c", &[call], &[&other_row]).replace("111122223333", "444455556666");
@@ -244,7 +275,7 @@ fn imported_random_password_with_nondefault_arguments_is_reported() {
               length = 9
               {line}
             }}"#};
-        adopted(&block, "random_password.p", "abcdefghi")
+        importing_stack(&block, "random_password.p", "abcdefghi")
     };
     for line in ["special = false", "min_upper = 1", "keepers = { a = 1 }"] {
         assert_findings(
@@ -261,9 +292,11 @@ fn imported_random_password_with_nondefault_arguments_is_reported() {
 }
 
 #[test]
-fn saved_plan_decides_whether_an_import_is_replaced() {
-    let fixture =
-        Fixture::new(&adopted(&database(SNAPSHOT), DATABASE, "shop").replace("output.x", ""));
+fn saved_plan_overrides_the_prediction_that_an_imported_object_is_replaced() {
+    // Remove the placeholder output from the state, which is empty in the plan too.
+    let fixture = Fixture::new(
+        &importing_stack(&database(SNAPSHOT_ARGUMENT), DATABASE, "shop").replace("output.x", ""),
+    );
     let messages = |actions: &[&str], replacing: &[&str]| {
         let snapshot = fixture.snapshot_with_plan("b", &plan(actions, replacing));
         let findings = run_without_data_loss(&snapshot, &Default::default());
@@ -272,13 +305,16 @@ fn saved_plan_decides_whether_an_import_is_replaced() {
     assert_eq!(messages(&["update"], &[]), "");
     let replace = ["delete", "create"];
     assert!(messages(&replace, &["snapshot_identifier"]).contains("ignore_changes = [snapshot"));
+    // `engine` really differs, so ignoring the snapshot wouldn't prevent the replacement.
     assert!(
         messages(&replace, &["engine", "snapshot_identifier"]).contains("make the resource match")
     );
 }
 
+/// A disk's `type` forces replacement, and no real import has confirmed that it's read. The fix
+/// says so in a comment, and the coverage report lists the import as not checked.
 #[test]
-fn argument_that_an_import_may_not_read_is_mentioned_and_listed_as_unchecked() {
+fn argument_that_an_import_may_not_read_is_listed_as_unchecked() {
     let disk = indoc! {r#"
         provider "google" { project = "acme-live" }
         resource "google_compute_disk" "d" {
@@ -292,17 +328,21 @@ fn argument_that_an_import_may_not_read_is_mentioned_and_listed_as_unchecked() {
         &[&format!("google_compute_disk.d .id={id} .name=files")],
     ));
     assert!(written.contains("an import reads `type`"), "{written}");
-    let has_gap = |block: &str| {
-        let snapshot = Fixture::new(&adopted(block, "google_compute_disk.d", id)).snapshot();
+    let is_listed_as_unchecked = |block: &str| {
+        let snapshot =
+            Fixture::new(&importing_stack(block, "google_compute_disk.d", id)).snapshot();
         let coverage = count_coverage(&snapshot, &Default::default(), SystemTime::now());
         (coverage.gaps.iter()).any(|gap| gap.reason == GapReason::UnconfirmedImport)
     };
-    assert!(has_gap(disk) && !has_gap(&disk.replace("type", "# type")));
+    assert!(
+        is_listed_as_unchecked(disk) && !is_listed_as_unchecked(&disk.replace("type", "# type"))
+    );
 }
 
 #[test]
 fn google_import_id_uses_the_project_of_the_resource_not_the_provider() {
     let provider = r#"provider "google" { project = "acme-tools" }"#;
+    // Each case is a type, its further attributes in the state, and the end of the import ID.
     for (resource_type, attributes, id) in [
         (
             "google_sql_database_instance",
@@ -357,6 +397,7 @@ fn fix_is_refused_if_the_provider_version_cannot_import_the_type() {
             }}
         "#}
     };
+    // The provider can import this type since 6.34. The ID is `GROUP,TARGET,PORT,ZONE`.
     assert!(finish(&lock("6.46.0")).contains(",10.0.0.1,,all\""));
     let required = indoc! {r#"
         #- b/versions.tf
@@ -381,19 +422,20 @@ fn import_is_reported_if_a_change_from_the_old_state_forces_replacement() {
     let text = |token: &str| {
         let block =
             format!(r#"resource "aws_efs_file_system" "x" {{ creation_token = "{token}" }}"#);
-        stack("a", &[&forget(address)], &[&row]) + &adopted(&block, address, id)
+        stack("a", &[&forget(address)], &[&row]) + &importing_stack(&block, address, id)
     };
     assert_findings(&text("shop"), &["information in a: Apply stack `b` first"]);
     let messages = assert_findings(&text("orders"), &["information in a", "warning in b"]);
     assert!(messages.contains("`creation_token` changes"), "{messages}");
 }
 
+/// Ignoring a generated password would keep its next rotation from reaching the database.
 #[test]
 fn fix_ignores_changes_to_a_password_unless_another_resource_generates_it() {
     let written = |value: &str| {
         let block = database(&format!("  master_password = {value}\n"));
-        let owner = r#"resource "random_password" "db" {}"#;
-        finish(&pasted(&[&block, owner], &[DATABASE_ROW]))
+        let generator = r#"resource "random_password" "db" {}"#;
+        finish(&pasted(&[&block, generator], &[DATABASE_ROW]))
     };
     assert!(written("\"initial\"").contains("ignore_changes = [master_password]"));
     assert!(!written("random_password.db.result").contains("ignore_changes"));

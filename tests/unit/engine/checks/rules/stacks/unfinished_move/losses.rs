@@ -1,7 +1,14 @@
-//! Tests that the severity of an unfinished move depends on what the old stack would destroy, even
-//! if the resource has a different name in the new stack. `pasted` cuts blocks from stack `a` and
-//! pastes them into `b`, and `finish` applies the "Finish the move" fix and returns the edited
-//! text. Expected findings are prefixes of `SEVERITY in STACK: TITLE`.
+//! Tests which deleted and new resources `unfinished-move` recognizes as a move, and that its
+//! severity depends on what would be lost by recreating the object.
+//!
+//! `stack(name, blocks, rows)` builds a stack in AWS account 111122223333, where each *row* is a
+//! resource in its state: an address followed by attributes. `pasted(blocks, rows)` builds stack
+//! `a` with only the rows and stack `b` with only the blocks, as after a cut and paste. Constants
+//! such as `KEY` and `KEY_ROW` are a resource's block and its row. `forget` returns a `removed`
+//! block that keeps the object. `assert_findings` expects a prefix of `SEVERITY in STACK: TITLE`
+//! for each finding, and returns the messages. `finish` applies the "Finish the move" fix, asserts
+//! that it works, and returns the edited files. `assert_refused` expects part of the reason why
+//! there's no fix.
 
 use gantrycd_support::fixture::Fixture;
 use gantrycd_views::report::ApplyOrder;
@@ -44,12 +51,14 @@ fn data_loss_is_reported_even_if_the_new_state_and_account_are_unknown() {
         let snapshot = Fixture::new(&text).snapshot();
         assert!(!ApplyOrder::new(&snapshot, &snapshot.stacks.ids().collect()).is_safe());
     }
+    // A VPC holds no data.
     assert_findings(&in_new_directory(VPC, VPC_ROWS), &NOTE);
-    let with_role = stack("b", &[KEY], &[]).replace(
+    // A profile doesn't reveal the account either.
+    let with_profile = stack("b", &[KEY], &[]).replace(
         r#"allowed_account_ids = ["111122223333"]"#,
         r#"profile = "orders""#,
     );
-    assert_findings(&(stack("a", &[], &[KEY_ROW]) + &with_role), &LOSS);
+    assert_findings(&(stack("a", &[], &[KEY_ROW]) + &with_profile), &LOSS);
 }
 
 #[test]
@@ -63,15 +72,18 @@ fn losing_a_secret_or_a_value_set_outside_terraform_is_a_warning() {
         let row = "aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/p";
         pasted(&[&block], &[row])
     };
+    // Terraform doesn't compare an ignored or write-only value, so it may have been set by hand.
     for line in [
         "lifecycle { ignore_changes = [value] }",
         r#"value_wo = "x""#,
     ] {
         assert!(assert_findings(&parameter(line), &LOSS).contains("set by hand is lost"));
     }
+    // Here the block describes the value completely.
     for line in [r#"value = "x""#, "lifecycle { ignore_changes = [tags] }"] {
         assert_findings(&parameter(line), &NOTE);
     }
+    // These types generate a new secret when they're recreated.
     for resource_type in ["aws_iam_access_key", "random_password", "tls_private_key"] {
         let block = format!(r#"resource "{resource_type}" "x" {{}}"#);
         assert_findings(&pasted(&[&block], &[&format!("{resource_type}.x")]), &LOSS);
@@ -80,6 +92,7 @@ fn losing_a_secret_or_a_value_set_outside_terraform_is_a_warning() {
 
 #[test]
 fn renamed_resource_is_matched_by_its_cidr_block_or_bucket_prefix() {
+    // The module call is renamed from `edge` to `vpc`, so only the CIDR block identifies the VPC.
     let rows = Vec::from_iter(VPC_ROWS.lines().map(|row| format!("module.edge.{row}")));
     let call = r#"module "vpc" { source = "../m" }"#;
     let network = pasted(&[call], &[&rows.join("\n")]) + &format!("#- m/main.tf\n{VPC}\n");
@@ -93,20 +106,21 @@ fn renamed_resource_is_matched_by_its_cidr_block_or_bucket_prefix() {
             &[&row],
         )
     };
+    // Only the first name has the kind of suffix that Terraform generates for `bucket_prefix`.
     assert_findings(&bucket("logs-20260102030405060700000001"), &LOSS);
     assert_findings(&bucket("logs-2026"), &[]);
 }
 
 #[test]
 fn missing_import_is_a_warning_if_a_third_stack_uses_the_object() {
-    let user = "aws_security_group.x .id=sg-0123456789abcdef0 .vpc_id=vpc-0123456789abcdef0 \
+    let group_row = "aws_security_group.x .id=sg-0123456789abcdef0 .vpc_id=vpc-0123456789abcdef0 \
                 arn=arn:aws:ec2:eu-west-1:111122223333:security-group/sg-0123456789abcdef0";
     let group = r#"resource "aws_security_group" "x" { vpc_id = "vpc-0123456789abcdef0" }"#;
     let removed = [forget("aws_vpc.main"), forget("aws_route_table.main")].join("\n");
     let text = stack("a", &[&removed], &[VPC_ROWS]) + &stack("b", &[VPC], &[]);
     assert_findings(&text, &["information in a", "information in b"]);
     assert_findings(
-        &(text + &stack("c", &[group], &[user])),
+        &(text + &stack("c", &[group], &[group_row])),
         &[
             "information in a",
             "warning in b: Stack `a` stops managing a VPC",
@@ -115,7 +129,7 @@ fn missing_import_is_a_warning_if_a_third_stack_uses_the_object() {
 }
 
 #[test]
-fn a_move_warns_if_the_cloud_refuses_the_deletion() {
+fn move_is_a_warning_if_another_resource_blocks_deleting_the_old_object() {
     let provider = indoc! {r#"
         provider "google" {
           project = "acme-live"
@@ -133,6 +147,7 @@ fn a_move_warns_if_the_cloud_refuses_the_deletion() {
         &NOTE,
     );
 
+    // An existing instance uses the old subnetwork, so Google Cloud would refuse to delete it.
     let machine = indoc! {r#"
         resource "google_compute_instance" "m" {
           name = "m"
@@ -146,8 +161,10 @@ fn a_move_warns_if_the_cloud_refuses_the_deletion() {
     assert!(assert_findings(&text, &LOSS).contains("can't be deleted while"));
 }
 
+/// Without a `destroy` argument, whether the object is kept depends on whether the stack is applied
+/// with Terraform or OpenTofu.
 #[test]
-fn a_removed_block_without_destroy_may_lose_the_data() {
+fn removed_block_without_a_destroy_argument_is_reported_as_a_possible_loss() {
     let removed = indoc! {"
         removed {
           from = aws_kms_key.main
@@ -157,6 +174,8 @@ fn a_removed_block_without_destroy_may_lose_the_data() {
     assert!(finish(&text).contains("destroy = false"));
 }
 
+/// With `overwrite = true`, creating the parameter takes over the existing one and writes its
+/// value, even if `ignore_changes` suggests that the real value was set by hand.
 #[test]
 fn takeover_is_a_warning_if_it_overwrites_a_value_set_outside_terraform() {
     let text = |line: &str| {
@@ -179,7 +198,8 @@ fn takeover_is_a_warning_if_it_overwrites_a_value_set_outside_terraform() {
 
 #[test]
 fn move_is_detected_even_if_count_is_removed_or_becomes_for_each() {
-    // Moves a key with the instances `old_keys` into a block with the meta-argument `repetition`.
+    // Moves one KMS key for each instance key in `old_keys`, into a block with the meta-argument
+    // `repetition`. The ID of the Nth KMS key starts with the digit N.
     let text = |old_keys: &[&str], repetition: &str| {
         let rows = old_keys.iter().enumerate().map(|(number, key)| {
             let row = KEY_ROW.replace("1234abcd", &format!("{number}234abcd"));
@@ -194,15 +214,18 @@ fn move_is_detected_even_if_count_is_removed_or_becomes_for_each() {
         written.contains("main[\"1\"]\n  id = \"1234abcd"),
         "{written}"
     );
+    // Nothing shows which index became `x` and which became `y`.
     assert_refused(
         &text(&["0", "1"], r#"for_each = toset(["x", "y"])"#),
         "could get mixed up",
     );
+    // A different `for_each` key suggests a different object.
     assert_findings(&text(&["\"x\""], r#"for_each = toset(["y"])"#), &[]);
 }
 
+/// The provider may leave a default subnet in place when its resource is destroyed.
 #[test]
-fn fix_also_moves_a_default_subnet_that_the_provider_may_not_delete() {
+fn fix_writes_removed_and_import_blocks_for_a_default_subnet() {
     let block = r#"resource "aws_default_subnet" "x" { availability_zone = "eu-west-1a" }"#;
     let row = "aws_default_subnet.x .availability_zone=eu-west-1a \
                arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0";
@@ -220,9 +243,11 @@ fn unknown_resource_type_is_assumed_to_hold_data() {
     let block = r#"resource "hcloud_volume" "db" { name = "tenant-data" }"#;
     let row = "hcloud_volume.db .id=4711 .name=tenant-data";
     let text = pasted(&[block], &[row]);
+    // The message mustn't suggest the `scopes` setting, since we know nothing about this provider.
     assert!(!assert_findings(&text, &LOSS).contains("scopes"));
     let snapshot = Fixture::new(&text).snapshot();
     assert!(!ApplyOrder::new(&snapshot, &snapshot.stacks.ids().collect()).is_safe());
+    // The import ID format is unknown, so the fix only works once the user has written the import.
     assert_refused(&text, "write its `import` block yourself");
     assert!(
         finish(&pasted(
@@ -232,8 +257,10 @@ fn unknown_resource_type_is_assumed_to_hold_data() {
         .contains("removed {")
     );
 
+    // The volume is recognized by its `name` argument, whatever the block's label is.
     assert_findings(&pasted(&[&block.replace("db", "other")], &[row]), &LOSS);
     assert_findings(&pasted(&[&block.replace("tenant", "search")], &[row]), &[]);
+    // Disks and images hold data too, whereas a `time_offset` doesn't.
     for (resource_type, expected) in [
         ("aws_lightsail_disk", LOSS),
         ("aws_ami", LOSS),
@@ -250,15 +277,17 @@ fn unknown_resource_type_is_assumed_to_hold_data() {
 #[test]
 fn renamed_resource_is_matched_by_its_name_tag() {
     let block = r#"resource "aws_efs_file_system" "new" { tags = { Name = "ledger" } }"#;
+    // `tag:Name=` sets a tag in the state.
     let row = "aws_efs_file_system.old tag:Name=ledger \
         arn=arn:aws:elasticfilesystem:eu-west-1:111122223333:file-system/fs-0123456789abcdef0";
     assert_findings(&pasted(&[block], &[row]), &LOSS);
     assert!(finish(&pasted(&[block], &[row])).contains("fs-0123456789abcdef0"));
-    for (own, other) in [
+    // It isn't a move if the old file system has another name, region or account.
+    for (old, new) in [
         ("ledger", "logs"),
         ("eu-west-1", "eu-west-2"),
         ("1111", "4444"),
     ] {
-        assert_findings(&pasted(&[block], &[&row.replace(own, other)]), &[]);
+        assert_findings(&pasted(&[block], &[&row.replace(old, new)]), &[]);
     }
 }

@@ -1,6 +1,10 @@
-//! Tests for copied stacks in a fresh clone, where collisions have to be detected from the
-//! configuration alone. `findings` takes the files and `gantrycd.hcl`, and lists `STACK CODE` for
-//! each finding. A *scope* is an account, project or subscription, given by its ID or a label.
+//! Tests that copied stacks are found to collide from their configuration alone, as in a fresh
+//! clone. Names only collide within a *scope* (an account, project or subscription), which
+//! `gantrycd.hcl` gives either as a real ID or as an arbitrary label such as `"x"`.
+//!
+//! `stack(name, blocks)` builds a stack without state, and `applied` adds one resource to its
+//! state. `POLICY` declares an IAM policy, and `POLICY_ROW` is that policy in account 111122223333.
+//! `REGION` is a provider block. `findings(files, settings)` lists each finding as `STACK CODE`.
 
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
@@ -9,7 +13,8 @@ use super::{DUPLICATE, POLICY, POLICY_ROW, REGION, TOPIC, applied, findings, pai
 
 /// Settings that put all stacks in the same account and subscription.
 const SCOPES: &str = r#"scopes = { aws = "x", azurerm = "x" }"#;
-const SLOT: &str = "a same-slot, b same-slot";
+/// The findings when both stacks use a name that can exist only once.
+const SAME_SLOT: &str = "a same-slot, b same-slot";
 
 /// Returns a DNS record in the zone found by a data source with the arguments `zone`.
 fn record(zone: &str) -> String {
@@ -25,12 +30,18 @@ fn record(zone: &str) -> String {
 }
 
 #[test]
-fn records_conflict_if_identical_lookups_find_their_zone() {
+fn dns_records_conflict_if_their_zones_come_from_identical_data_sources() {
     const ZONE: &str = r#"name = "shop.test""#;
     let other_scope = format!("{SCOPES}\nstack \"b\" {{ scopes = {{ aws = \"y\" }} }}");
     for (zones, settings, expected) in [
-        ([ZONE, ZONE], SCOPES, SLOT),
-        ([ZONE, "name = \"shop.test\"\ntags = null"], SCOPES, SLOT),
+        ([ZONE, ZONE], SCOPES, SAME_SLOT),
+        // A null argument is the same as none.
+        (
+            [ZONE, "name = \"shop.test\"\ntags = null"],
+            SCOPES,
+            SAME_SLOT,
+        ),
+        // These lookups may find different zones.
         (
             [ZONE, "name = \"shop.test\"\nprivate_zone = true"],
             SCOPES,
@@ -38,6 +49,7 @@ fn records_conflict_if_identical_lookups_find_their_zone() {
         ),
         ([ZONE, r#"name = "blog.test""#], SCOPES, ""),
         (["name = timestamp()"; 2], SCOPES, ""),
+        // The accounts differ, or are unknown.
         ([ZONE, ZONE], &other_scope, ""),
         ([ZONE, ZONE], "", ""),
     ] {
@@ -47,12 +59,15 @@ fn records_conflict_if_identical_lookups_find_their_zone() {
     }
 }
 
+/// The record can be matched with one that uses an identical data source, but not with one that has
+/// the zone's real ID. The coverage report therefore mustn't count it as checked.
 #[test]
-fn record_matched_only_through_a_lookup_is_not_counted_as_compared() {
+fn coverage_omits_a_dns_record_whose_zone_id_is_unknown() {
     let files = stack("a", &[&record(r#"name = "shop.test""#)]);
     let snapshot = Fixture::new(&format!("{files}#- gantrycd.hcl\n{SCOPES}\n")).snapshot();
     let stack = snapshot.stacks.iter_lazy().next().unwrap();
-    assert!(!stack.force().overlap_uses.is_empty());
+    let can_conflict = !stack.force().overlap_uses.is_empty();
+    assert!(can_conflict);
     assert_eq!(stack.outline.coverage.compared, 0);
 }
 
@@ -65,39 +80,48 @@ fn security_groups_in_the_default_vpc_conflict_only_in_the_same_region() {
           vpc_id = data.aws_vpc.v.id
         }"#};
     let other = REGION.replace("eu-", "us-");
-    for ([a, b], expected) in [([REGION; 2], SLOT), ([REGION, &other], ""), ([""; 2], "")] {
+    // The stacks' regions are the same, different or unknown.
+    for ([a, b], expected) in [
+        ([REGION; 2], SAME_SLOT),
+        ([REGION, &other], ""),
+        ([""; 2], ""),
+    ] {
         let files = stack("a", &[a, GROUP]) + &stack("b", &[b, GROUP]);
         assert_eq!(findings(&files, SCOPES), expected, "{b}");
     }
 }
 
+/// Stack `a` detaches every policy that isn't in its list. The ARN from the data source is unknown,
+/// so it may be the listed one.
 #[test]
-fn attachment_is_not_reported_if_its_lookup_may_match_the_exclusive_list() {
+fn attachment_with_an_unknown_policy_arn_does_not_conflict_with_an_exclusive_list() {
     let list = indoc! {r#"
         resource "aws_iam_role_policy_attachments_exclusive" "l" {
           role_name = "ci"
           policy_arns = ["arn:aws:iam::aws:policy/ReadOnlyAccess"]
         }"#};
-    for (arn, is_removed) in [
+    for (arn, is_reported) in [
         ("data.aws_iam_policy.p.arn", false),
         ("\"arn:aws:iam::aws:policy/Other\"", true),
     ] {
-        let child = formatdoc! {r#"
+        let attachment = formatdoc! {r#"
             data "aws_iam_policy" "p" {{ name = "ReadOnlyAccess" }}
             resource "aws_iam_role_policy_attachment" "c" {{
               role = "ci"
               policy_arn = {arn}
             }}"#};
-        let files = stack("a", &[REGION, list]) + &stack("b", &[REGION, &child]);
+        let files = stack("a", &[REGION, list]) + &stack("b", &[REGION, &attachment]);
         assert_eq!(
             findings(&files, SCOPES).contains("exclusive-list"),
-            is_removed
+            is_reported
         );
     }
 }
 
 #[test]
 fn vault_looked_up_by_name_is_matched_to_the_stack_that_creates_it() {
+    // Returns a secret in a vault that is either a `resource` or a `data` block. `prefix` starts
+    // the reference to that block.
     let secret = |keyword: &str, prefix: &str, vault: &str| {
         formatdoc! {r#"
             {keyword} "azurerm_key_vault" "v" {{
@@ -110,13 +134,13 @@ fn vault_looked_up_by_name_is_matched_to_the_stack_that_creates_it() {
             }}"#}
     };
     let owner = stack("a", &[&secret("resource", "", "shop")]);
-    for (vault, expected) in [("shop", SLOT), ("blog", "")] {
+    for (vault, expected) in [("shop", SAME_SLOT), ("blog", "")] {
         let files = owner.clone() + &stack("b", &[&secret("data", "data.", vault)]);
         assert_eq!(findings(&files, SCOPES), expected);
     }
 }
 
-/// Returns a directory with the environments `dev` and `prod`, which have backend files but no
+/// Returns a directory with the stacks `NAME@dev` and `NAME@prod`, which have backend files but no
 /// variable files. It declares a policy with `arguments`.
 fn environments(name: &str, arguments: &str) -> String {
     let backend = |it| {
@@ -141,12 +165,15 @@ fn environments(name: &str, arguments: &str) -> String {
 
 #[test]
 fn only_constant_names_are_compared_in_environments_without_variable_files() {
+    // The environments of one directory aren't reported as duplicates of each other.
     assert_eq!(findings(&environments("a", r#"name = "p""#), SCOPES), "");
     for (arguments, expected) in [
         (
             r#"name = "p""#,
             "a@dev duplicate-identity, b@dev duplicate-identity",
         ),
+        // Each environment may override the variable's default, so neither a name, a `count` nor a
+        // custom ID (the tag) that depends on it is known.
         (r#"name = "p${var.v}""#, ""),
         ("name = \"p\"\ncount = var.v", ""),
         (
@@ -167,6 +194,7 @@ fn only_constant_names_are_compared_in_environments_without_variable_files() {
 
 #[test]
 fn copy_with_its_own_workspace_key_prefix_is_reported_as_a_duplicate() {
+    // Gives both stacks the key `k`, and turns their old keys into different prefixes.
     let files = pair(&[POLICY]).replace("key = ", "key = \"k\"\nworkspace_key_prefix = ");
     assert_eq!(findings(&files, SCOPES), DUPLICATE);
 }
@@ -179,8 +207,9 @@ fn import(to: &str, id: &str) -> String {
         }}"#}
 }
 
+/// The import ID reveals the real account, project or subscription behind the label `X`.
 #[test]
-fn import_id_reveals_the_real_id_behind_a_scope_label() {
+fn imported_object_is_a_duplicate_of_a_resource_with_the_same_scope_label() {
     const GROUP: &str = r#"resource "azurerm_resource_group" "g" { name = "shop" }"#;
     for (block, to, id) in [
         (
@@ -205,6 +234,7 @@ fn import_id_reveals_the_real_id_behind_a_scope_label() {
     }
 }
 
+/// Stack `b` has a leftover import from the account of `a`, but is declared to use another account.
 #[test]
 fn copied_import_does_not_merge_scopes_that_are_declared_as_different() {
     let other = r#"resource "aws_iam_policy" "o" { name = "other" }"#;
@@ -233,9 +263,11 @@ fn account_in_the_state_takes_precedence_over_one_in_an_import() {
         + &stack("b", &[POLICY])
         + &stack("c", &[POLICY, &import]);
     let found = findings(&files, SCOPES);
+    // The label `x` stands for the account of `a`, so the policy in `b` duplicates the one in `a`.
     assert!(
         found.starts_with("a ") && found.contains("b duplicate-identity"),
         "{found}"
     );
+    // The import in `c` isn't reported as contradicting the `scopes` setting.
     assert!(!found.contains("workspace-file"), "{found}");
 }

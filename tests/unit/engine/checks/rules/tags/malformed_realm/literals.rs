@@ -1,6 +1,9 @@
-//! Tests that `malformed-realm` also checks literal realm tags in code that no stack evaluates, as
-//! long as the value would end up as a resource's realm. In a fixture, `#- path` starts a file and
-//! `^^^` marks an expected finding.
+//! Tests that `malformed-realm` also checks literal values in code that no stack evaluates, as long
+//! as they would end up as a resource's realm. A *realm* is a tag that tells apart objects with the
+//! same ID, for example in separate emulators. It can't contain spaces or slashes.
+//!
+//! `check` asserts that a fixture has exactly the findings marked with
+//! `^^^ code: part of the message`, and none if it has no marks. `#- path` starts a file.
 
 use gantrycd_support::fixture::check;
 use indoc::indoc;
@@ -31,14 +34,19 @@ fn invalid_literal_is_reported_in_tags_that_no_stack_evaluates() {
 }
 
 #[test]
-fn silent_if_the_value_may_not_become_a_realm() {
+fn invalid_literal_is_not_reported_if_it_may_never_be_used_as_a_realm() {
     check(indoc! {r#"
         #- main.tf
         locals {
+          # The name doesn't suggest a map of tags.
           descriptions = { "gantrycd:resource-identity-realm" = "The realm of the resource" }
+          # `var.tags` may override the realm.
           replaceable  = merge(merge({ "gantrycd:resource-identity-realm" = "a/b" }), var.tags)
+          # The message would reveal a sensitive value.
           secret_tags  = { "gantrycd:resource-identity-realm" = sensitive("a/b") }
+          # Only a resource with an ignore comment uses these tags.
           ignored_tags = { "gantrycd:resource-identity-realm" = "a/b" }
+          # An identity of "null" opts out of duplicate detection, so the realm has no effect.
           opted_out_tags = {
             "gantrycd:resource-identity"       = "null"
             "gantrycd:resource-identity-realm" = "a/b"

@@ -1,6 +1,10 @@
-//! Tests for `malformed-realm` with realms that are computed from templates and function calls.
-//! Such a realm is reported if it contains an invalid character, such as `/`, whatever its unknown
-//! parts turn out to be. `$0` marks the cursor.
+//! Tests for `malformed-realm` with realms that are computed from templates and function calls. A
+//! *realm* is a tag that tells apart objects with the same ID, for example in separate emulators. A
+//! computed one is reported if it contains an invalid character, such as `/`, whatever its unknown
+//! parts turn out to be.
+//!
+//! `check` asserts that these fixtures have no findings. `check_action` applies the quick fix at
+//! the cursor `$0` whose title contains the given text, and compares the resulting file.
 
 use gantrycd_support::fixture::{check, check_action, hover};
 use indoc::formatdoc;
@@ -22,7 +26,7 @@ fn file(realm: &str) -> String {
     "#}
 }
 
-/// Returns a fixture with `text` as the `main.tf` of a stack.
+/// Returns a fixture with `text` as its `main.tf`, and an empty state file that makes it a stack.
 fn stack(text: &str) -> String {
     formatdoc! {"
         #- terraform.tfstate
@@ -69,28 +73,32 @@ fn fix_wraps_the_value_in_replace_if_a_variable_or_local_is_at_fault() {
 
 #[test]
 fn fix_leaves_a_local_unchanged_if_it_is_also_used_as_a_name() {
-    let file = |realm: &str, cursor: &str| {
+    // The finding is shown at the local, but editing it there would also rename the queue.
+    let with_shared_local = |realm: &str, cursor: &str| {
         file(realm)
             .replace(r#""team/""#, &format!(r#"{cursor}"team/${{var.who}}""#))
             .replace("  tags", "  name = local.prefix\n  tags")
     };
     let after = r#"replace(local.prefix, "/[^A-Za-z0-9._-]/", "-")"#;
     check_action(
-        &stack(&file("local.prefix", "$0")),
+        &stack(&with_shared_local("local.prefix", "$0")),
         "Replace",
-        &file(after, ""),
+        &with_shared_local(after, ""),
     );
 }
 
 #[test]
-fn silent_if_the_expression_could_evaluate_to_a_valid_realm() {
+fn expression_that_may_evaluate_to_a_valid_realm_is_not_reported() {
     for realm in [
         r#""team-${var.who}""#,
+        // The slash is removed again, or is in a branch that may not be taken.
         r#"replace("team/${var.who}", "/", "-")"#,
         r#""${basename("a/${var.who}")}-b""#,
         r#""a%{if var.who}/%{endif}""#,
         r#"replace(var.who ? "a/b" : "a", "/", "-")"#,
+        // The `%` and brackets are format syntax, which doesn't appear in the result.
         r#"format("%-5s%[1]s", var.who)"#,
+        // A list with only one element is joined without the separator.
         r#"join("/", [var.who])"#,
         r#"join("/", var.who)"#,
     ] {
@@ -100,9 +108,9 @@ fn silent_if_the_expression_could_evaluate_to_a_valid_realm() {
 
 #[test]
 fn hover_on_a_new_resource_shows_its_realm_or_why_it_is_malformed() {
-    let hover =
+    let hover_text =
         |realm| hover(&stack(&file(realm).replace("resource \"", "resource $0\""))).unwrap();
-    assert!(hover(r#""a/b""#).contains(r#"The realm "a/b" is malformed"#));
-    assert!(hover(r#""a/${var.who}""#).contains("it contains the character `/`"));
-    assert!(hover(r#""a-b""#).contains("Configured realm: `a-b`"));
+    assert!(hover_text(r#""a/b""#).contains(r#"The realm "a/b" is malformed"#));
+    assert!(hover_text(r#""a/${var.who}""#).contains("it contains the character `/`"));
+    assert!(hover_text(r#""a-b""#).contains("Configured realm: `a-b`"));
 }
