@@ -1,4 +1,6 @@
-//! Tests for detecting tag keys that look like misspelled gantrycd tags.
+//! Tests for detecting tag keys that look like misspellings of our two tags,
+//! `gantrycd:resource-identity` (`IDENTITY_TAG`) and `gantrycd:resource-identity-realm`
+//! (`REALM_TAG`). A misspelled key would silently have no effect.
 
 use gantrycd_identity::{IDENTITY_TAG, LookalikeKey, REALM_TAG, TagScheme};
 

@@ -1,6 +1,9 @@
 //! Tests for building an object's ID from a resource's arguments, both to predict a new resource's
 //! ID and to detect edits that replace an existing object. A type's *ID form* is the pattern for
-//! its IDs. In the fixtures, `var.x` is always unknown.
+//! its IDs.
+//!
+//! In the fixtures, `#- path` starts a file. A state line is an address followed by attributes
+//! (`.id=…`, `arn=…`), and `var.x` is always unknown. See [`expand`] for the abbreviations.
 
 use gantrycd_identity::internals::{IdForm, NormalForm, RecordedNames};
 use gantrycd_identity::replacement::ComparedArgument;
@@ -18,19 +21,23 @@ const SUBSCRIPTION: &str = "aaaaaaaa-2222-3333-4444-555555555555";
 /// The default arguments for the Google provider block.
 const GOOGLE: &str = r#"project = "acme-prod"; region = "eu1"; zone = "eu1-b""#;
 /// The default arguments for the Azure provider block.
-const AZURE: &str = r#"subscription_id = "GUID""#;
+const AZURE: &str = r#"subscription_id = "SUBSCRIPTION_ID""#;
 
-/// Expands the shorthand in fixtures. `; ` is a line break, `GUID` is a subscription ID, `SUB` is
-/// that subscription's path, and `RG/` is the start of an ID in the resource group `rg`.
+/// Expands the abbreviations that keep each case on one line. `; ` is a line break,
+/// `SUBSCRIPTION_ID` and `SUBSCRIPTION_PATH` are an Azure subscription's GUID and
+/// `/subscriptions/GUID`, and `IN_GROUP/` is the start of an ID in its resource group `rg`.
 fn expand(text: &str) -> String {
     text.replace("; ", "\n")
-        .replace("RG/", "SUB/resourceGroups/rg/providers/Microsoft.")
-        .replace("SUB", "/subscriptions/GUID")
-        .replace("GUID", SUBSCRIPTION)
+        .replace(
+            "IN_GROUP/",
+            "SUBSCRIPTION_PATH/resourceGroups/rg/providers/Microsoft.",
+        )
+        .replace("SUBSCRIPTION_PATH", "/subscriptions/SUBSCRIPTION_ID")
+        .replace("SUBSCRIPTION_ID", SUBSCRIPTION)
 }
 
 /// Returns the IDs predicted for the first stack's new objects.
-fn new_ids(text: &str) -> Vec<String> {
+fn predicted_ids(text: &str) -> Vec<String> {
     let fixture = Fixture::new(&expand(text));
     let snapshot = fixture.snapshot();
     let rows = snapshot.stacks.plan_at(0).rows.unpack_all().iter();
@@ -41,9 +48,8 @@ fn new_ids(text: &str) -> Vec<String> {
     ids.collect()
 }
 
-/// Returns the fixture text for a stack with `settings` in its provider block, followed by
-/// `blocks`.
-fn stack(provider: &str, settings: &str, blocks: &str) -> String {
+/// Returns the fixture text for a stack with one provider block, followed by `blocks`.
+fn stack(provider: &str, provider_arguments: &str, blocks: &str) -> String {
     formatdoc! {r#"
         #- a/main.tf
         terraform {{
@@ -54,17 +60,22 @@ fn stack(provider: &str, settings: &str, blocks: &str) -> String {
         }}
         variable "x" {{}}
         provider "{provider}" {{
-          {settings}
+          {provider_arguments}
         }}
         {blocks}
     "#}
 }
 
+/// Returns the lines of a table of cases, without its `#` comments.
+fn cases(table: &str) -> impl Iterator<Item = &str> {
+    table.trim().lines().filter(|line| !line.starts_with('#'))
+}
+
 /// Checks the predicted ID for each line of the form `TYPE ARGUMENTS => ID`. The type omits the
 /// provider's prefix, and `-` means that no ID can be predicted.
 #[track_caller]
-fn check_ids(provider: &str, settings: &str, table: &str) {
-    for line in table.trim().lines() {
+fn check_ids(provider: &str, provider_arguments: &str, table: &str) {
+    for line in cases(table) {
         let (resource, expected) = line.split_once(" => ").unwrap();
         let (name, arguments) = resource.split_once(' ').unwrap();
         let block = formatdoc! {r#"
@@ -72,13 +83,14 @@ fn check_ids(provider: &str, settings: &str, table: &str) {
               {arguments}
             }}"#};
         let expected = expand(expected);
+        // Azure IDs are compared in lowercase. Other IDs are left as they are.
         let normal = gantrycd_identity::normalize_azure_id(&expected);
         let expected = normal.as_deref().unwrap_or(&expected);
-        let ids = new_ids(&stack(provider, settings, &block));
+        let ids = predicted_ids(&stack(provider, provider_arguments, &block));
         assert_eq!(
             ids.first().map_or("-", |id| id),
             expected,
-            "{settings}: {line}"
+            "{provider_arguments}: {line}"
         );
     }
 }
@@ -87,22 +99,28 @@ fn check_ids(provider: &str, settings: &str, table: &str) {
 fn google_ids_are_predicted_from_arguments() {
     let table = indoc! {r#"
         storage_bucket name = "shop" => https://www.googleapis.com/storage/v1/b/shop
+        # The name is a placeholder, unknown or sensitive.
         storage_bucket name = "UPDATE_ME" => -
         storage_bucket name = var.x => -
         storage_bucket name = sensitive("shop") => -
+        # The resource's project overrides the provider's.
         pubsub_topic name = "t" => projects/acme-prod/topics/t
         pubsub_topic name = "t"; project = "acme-test" => projects/acme-test/topics/t
         pubsub_topic name = "t"; project = "" => projects/acme-prod/topics/t
         pubsub_topic name = "t"; project = var.x => -
+        # A project number isn't a project ID, and a full ID isn't a name.
         pubsub_topic name = "t"; project = "123456789" => -
         pubsub_topic name = "projects/acme-test/topics/t" => -
         compute_subnetwork name = "s" => projects/acme-prod/regions/eu1/subnetworks/s
         compute_subnetwork name = "s"; region = "us1" => projects/acme-prod/regions/us1/subnetworks/s
         compute_subnetwork name = "s"; region = var.x => -
         compute_instance name = "i" => projects/acme-prod/zones/eu1-b/instances/i
+        # The provider generates the rest of the name.
         compute_instance_template name_prefix = "t" => -
         service_account account_id = "ci" => projects/acme-prod/serviceAccounts/ci@acme-prod.iam.gserviceaccount.com
+        # The location isn't set.
         container_cluster name = "c" => -
+        # The parent can be given by name or by ID, but only in the ID's standard spelling.
         container_node_pool name = "p"; cluster = "c"; location = "us1" => projects/acme-prod/locations/us1/clusters/c/nodePools/p
         container_node_pool name = "p"; cluster = "projects/acme-test/locations/l/clusters/c" => projects/acme-test/locations/l/clusters/c/nodePools/p
         container_node_pool name = "p"; cluster = "projects/acme-test/zones/l/clusters/c"; location = "l" => -
@@ -115,44 +133,53 @@ fn google_ids_are_predicted_from_arguments() {
 #[test]
 fn no_id_is_predicted_without_a_known_project_region_or_subscription() {
     let subnet = r#"compute_subnetwork name = "s" => -"#;
-    for settings in [
+    for provider_arguments in [
         "",
         r#"project = "acme-prod""#,
         r#"region = "eu1""#,
         r#"project = var.x; region = "eu1""#,
+        // The provider may be using an emulator or a separate Google cloud.
         &format!(r#"{GOOGLE}; compute_custom_endpoint = "http://localhost:1/""#),
         &format!("{GOOGLE}; universe_domain = var.x"),
     ] {
-        check_ids("google", settings, subnet);
+        check_ids("google", provider_arguments, subnet);
     }
+    // An instance also needs a zone.
     let instance = r#"compute_instance name = "i" => -"#;
     check_ids(
         "google",
         r#"project = "acme-prod"; region = "eu1""#,
         instance,
     );
+    // An all-zero GUID is a placeholder rather than a real subscription.
     let zeros = r#"subscription_id = "00000000-0000-0000-0000-000000000000""#;
-    for settings in ["", "subscription_id = var.x", zeros] {
-        check_ids("azurerm", settings, r#"resource_group name = "rg" => -"#);
+    for provider_arguments in ["", "subscription_id = var.x", zeros] {
+        check_ids(
+            "azurerm",
+            provider_arguments,
+            r#"resource_group name = "rg" => -"#,
+        );
     }
 }
 
 #[test]
 fn azure_ids_are_predicted_from_arguments() {
     let table = indoc! {r#"
-        resource_group name = "Shop" => SUB/resourceGroups/shop
-        subnet name = "s"; resource_group_name = "rg"; virtual_network_name = "n" => RG/Network/virtualNetworks/n/subnets/s
+        resource_group name = "Shop" => SUBSCRIPTION_PATH/resourceGroups/shop
+        subnet name = "s"; resource_group_name = "rg"; virtual_network_name = "n" => IN_GROUP/Network/virtualNetworks/n/subnets/s
         subnet name = "s"; resource_group_name = var.x; virtual_network_name = "n" => -
-        storage_container name = "c"; storage_account_id = "RG/Storage/storageAccounts/a" => RG/Storage/storageAccounts/a/blobServices/default/containers/c
-        storage_container name = "c"; storage_account_id = "RG/KeyVault/vaults/a" => -
+        storage_container name = "c"; storage_account_id = "IN_GROUP/Storage/storageAccounts/a" => IN_GROUP/Storage/storageAccounts/a/blobServices/default/containers/c
+        # The parent's ID must be that of a storage account. Its name alone isn't enough.
+        storage_container name = "c"; storage_account_id = "IN_GROUP/KeyVault/vaults/a" => -
         storage_container name = "c"; storage_account_name = "a" => -
-        private_dns_a_record name = "a"; resource_group_name = "rg"; zone_name = "z" => RG/Network/privateDnsZones/z/A/a
-        private_dns_a_record name = "a"; private_dns_zone_id = "RG/Network/privateDnsZones/z" => RG/Network/privateDnsZones/z/A/a
-        key_vault_access_policy key_vault_id = "RG/KeyVault/vaults/v"; object_id = "o" => RG/KeyVault/vaults/v/objectId/o
-        key_vault_access_policy key_vault_id = "RG/KeyVault/vaults/v"; object_id = "o"; application_id = "a" => RG/KeyVault/vaults/v/objectId/o/applicationId/a
-        key_vault_access_policy key_vault_id = "RG/KeyVault/vaults/v"; object_id = "o"; application_id = var.x => -
-        monitor_diagnostic_setting name = "d"; target_resource_id = "RG/KeyVault/vaults/v" => RG/KeyVault/vaults/v|d
-        management_lock name = "l"; scope = "SUB" => SUB/providers/Microsoft.Authorization/locks/l
+        private_dns_a_record name = "a"; resource_group_name = "rg"; zone_name = "z" => IN_GROUP/Network/privateDnsZones/z/A/a
+        private_dns_a_record name = "a"; private_dns_zone_id = "IN_GROUP/Network/privateDnsZones/z" => IN_GROUP/Network/privateDnsZones/z/A/a
+        key_vault_access_policy key_vault_id = "IN_GROUP/KeyVault/vaults/v"; object_id = "o" => IN_GROUP/KeyVault/vaults/v/objectId/o
+        key_vault_access_policy key_vault_id = "IN_GROUP/KeyVault/vaults/v"; object_id = "o"; application_id = "a" => IN_GROUP/KeyVault/vaults/v/objectId/o/applicationId/a
+        # An optional part of the ID is unknown.
+        key_vault_access_policy key_vault_id = "IN_GROUP/KeyVault/vaults/v"; object_id = "o"; application_id = var.x => -
+        monitor_diagnostic_setting name = "d"; target_resource_id = "IN_GROUP/KeyVault/vaults/v" => IN_GROUP/KeyVault/vaults/v|d
+        management_lock name = "l"; scope = "SUBSCRIPTION_PATH" => SUBSCRIPTION_PATH/providers/Microsoft.Authorization/locks/l
     "#};
     check_ids("azurerm", AZURE, table);
 }
@@ -162,20 +189,23 @@ fn azure_ids_are_predicted_from_arguments() {
 #[test]
 fn ids_are_predicted_for_types_in_the_generated_tables() {
     let azure = indoc! {r#"
-        eventgrid_system_topic name = "t"; resource_group_name = "rg" => RG/EventGrid/systemTopics/t
+        eventgrid_system_topic name = "t"; resource_group_name = "rg" => IN_GROUP/EventGrid/systemTopics/t
         eventgrid_system_topic name = "t"; resource_group_name = var.x => -
-        mssql_firewall_rule name = "r"; server_id = "RG/Sql/servers/s" => RG/Sql/servers/s/firewallRules/r
-        mssql_firewall_rule name = "r"; server_id = "RG/KeyVault/vaults/s" => -
+        mssql_firewall_rule name = "r"; server_id = "IN_GROUP/Sql/servers/s" => IN_GROUP/Sql/servers/s/firewallRules/r
+        mssql_firewall_rule name = "r"; server_id = "IN_GROUP/KeyVault/vaults/s" => -
     "#};
     check_ids("azurerm", AZURE, azure);
     let google = indoc! {r#"
         compute_region_disk name = "d" => projects/acme-prod/regions/eu1/disks/d
         pubsub_schema name = "s" => projects/acme-prod/schemas/s
+        # The cloud generates this ID.
         monitoring_alert_policy display_name = "p" => -
     "#};
     check_ids("google", GOOGLE, google);
 }
 
+/// No provider block names the subscription, so the ID of `new` can only be predicted if the
+/// existing groups `a` and `b` are in the same one.
 #[test]
 fn subscription_is_inferred_from_state_only_if_all_resources_agree() {
     let blocks = indoc! {r#"
@@ -183,19 +213,25 @@ fn subscription_is_inferred_from_state_only_if_all_resources_agree() {
         resource "azurerm_resource_group" "a" { name = "a" }
         resource "azurerm_resource_group" "b" { name = "b" }
         #- a/terraform.tfstate
-        azurerm_resource_group.a .id=SUB/resourceGroups/a"#};
+        azurerm_resource_group.a .id=SUBSCRIPTION_PATH/resourceGroups/a"#};
     let other = "/subscriptions/bbbbbbbb-2222-3333-4444-555555555555";
-    for (subscription, count) in [("SUB", 1), (other, 0)] {
+    for (subscription, predicted_count) in [("SUBSCRIPTION_PATH", 1), (other, 0)] {
         let state =
             format!("{blocks}\nazurerm_resource_group.b .id={subscription}/resourceGroups/b");
         let text = format!("#- a/main.tf\n{state}\n");
-        assert_eq!(new_ids(&text).len(), count, "{subscription}");
+        assert_eq!(
+            predicted_ids(&text).len(),
+            predicted_count,
+            "{subscription}"
+        );
     }
 }
 
+/// A topic named `prod` shows that the stack isn't applied with the default `dev`, so the new
+/// bucket's name can't be predicted from that default.
 #[test]
 fn variable_defaults_are_not_used_if_an_id_in_state_contradicts_them() {
-    for (recorded, count) in [("dev", 1), ("prod", 0)] {
+    for (recorded, predicted_count) in [("dev", 1), ("prod", 0)] {
         let text = formatdoc! {r#"
             #- a/main.tf
             variable "env" {{ default = "dev" }}
@@ -204,13 +240,13 @@ fn variable_defaults_are_not_used_if_an_id_in_state_contradicts_them() {
             #- a/terraform.tfstate
             google_pubsub_topic.old .id=projects/acme-prod/topics/{recorded}
         "#};
-        assert_eq!(new_ids(&text).len(), count, "{recorded}");
+        assert_eq!(predicted_ids(&text).len(), predicted_count, "{recorded}");
     }
 }
 
 #[test]
 fn variable_defaults_are_not_used_if_a_region_in_state_contradicts_them() {
-    for (recorded, count) in [("eu-west-1", 1), ("us-east-1", 0)] {
+    for (recorded, predicted_count) in [("eu-west-1", 1), ("us-east-1", 0)] {
         let text = formatdoc! {r#"
             #- a/main.tf
             variable "region" {{ default = "eu-west-1" }}
@@ -220,10 +256,11 @@ fn variable_defaults_are_not_used_if_a_region_in_state_contradicts_them() {
             #- a/terraform.tfstate
             aws_sns_topic.old arn=arn:aws:sns:{recorded}:111122223333:sales
         "#};
-        assert_eq!(new_ids(&text).len(), count, "{recorded}");
+        assert_eq!(predicted_ids(&text).len(), predicted_count, "{recorded}");
     }
 }
 
+/// Each `^^^` line expects a finding on the line above. `fails` is a fragment of its message.
 #[test]
 fn duplicate_bucket_name_is_reported_even_without_state() {
     check(indoc! {r#"
@@ -260,7 +297,7 @@ fn ids_are_predicted_through_modules_for_each_and_references() {
     let blocks = indoc! {r#"
         provider "azurerm" {
           alias           = "hub"
-          subscription_id = "GUID"
+          subscription_id = "SUBSCRIPTION_ID"
         }
         module "groups" {
           source    = "../module"
@@ -276,33 +313,34 @@ fn ids_are_predicted_through_modules_for_each_and_references() {
           name                = "${each.key}-${var.name}"
           resource_group_name = azurerm_resource_group.g.name
         }"#};
-    let mut ids = new_ids(&stack("azurerm", "", blocks));
+    let mut ids = predicted_ids(&stack("azurerm", "", blocks));
     ids.sort();
     let expected = [
-        "SUB/resourcegroups/a",
-        "SUB/resourcegroups/a/providers/microsoft.keyvault/vaults/v-a",
-        "SUB/resourcegroups/b",
-        "SUB/resourcegroups/b/providers/microsoft.keyvault/vaults/v-b",
+        "SUBSCRIPTION_PATH/resourcegroups/a",
+        "SUBSCRIPTION_PATH/resourcegroups/a/providers/microsoft.keyvault/vaults/v-a",
+        "SUBSCRIPTION_PATH/resourcegroups/b",
+        "SUBSCRIPTION_PATH/resourcegroups/b/providers/microsoft.keyvault/vaults/v-b",
     ];
     assert_eq!(ids, expected.map(expand));
 }
 
 /// Checks the predicted action for each line of the form `TYPE ID_IN_STATE ARGUMENTS => replaces`
-/// or `… => keeps`. `var.d` has only a default value, which doesn't prove a replacement.
+/// or `… => keeps`, where `keeps` means that no replacement is proven.
 #[track_caller]
-fn check_replacements(provider: &str, settings: &str, table: &str) {
-    for line in table.trim().lines() {
+fn check_replacements(provider: &str, provider_arguments: &str, table: &str) {
+    for line in cases(table) {
         let (resource, expected) = line.split_once(" => ").unwrap();
         let (name, rest) = resource.split_once(' ').unwrap();
         let (id, arguments) = rest.split_once(' ').unwrap();
         let blocks = formatdoc! {r#"
-            variable "d" {{ default = "new" }}
+            variable "with_default" {{ default = "new" }}
             resource "{provider}_{name}" "x" {{
             {arguments}
             }}
             #- a/terraform.tfstate
             {provider}_{name}.x .id={id} .self_link={id}"#};
-        let snapshot = Fixture::new(&expand(&stack(provider, settings, &blocks))).snapshot();
+        let snapshot =
+            Fixture::new(&expand(&stack(provider, provider_arguments, &blocks))).snapshot();
         let action = snapshot.stacks.plan_at(0).rows[0].change.action;
         let expected = if expected == "replaces" {
             Action::Replace
@@ -316,69 +354,88 @@ fn check_replacements(provider: &str, settings: &str, table: &str) {
 #[test]
 fn renaming_a_google_resource_forces_replacement() {
     let table = indoc! {r#"
-        pubsub_topic P/topics/t name = "new" => replaces
-        pubsub_topic P/topics/t name = "${var.x}-new" => replaces
-        pubsub_topic P/topics/t name = "t" => keeps
-        pubsub_topic P/topics/t name = "P/topics/t" => keeps
-        pubsub_topic P/topics/t name = "projects/${var.x}/topics/t" => keeps
-        pubsub_topic P/topics/t name = var.x => keeps
-        pubsub_topic P/topics/t name = var.d => keeps
-        pubsub_topic P/topics/t name = sensitive("new") => keeps
-        pubsub_topic P/topics/t name = "t"; project = "123456789" => keeps
-        pubsub_topic P/topics/t name = "new"; lifecycle {; ignore_changes = [name]; } => keeps
-        pubsub_topic P/topics/t name = "new"; lifecycle {; ignore_changes = all; } => keeps
+        # Even a partly unknown name differs from `t` if it ends in `-new`.
+        pubsub_topic PROJECT/topics/t name = "new" => replaces
+        pubsub_topic PROJECT/topics/t name = "${var.x}-new" => replaces
+        # These are, or may be, the same name.
+        pubsub_topic PROJECT/topics/t name = "t" => keeps
+        pubsub_topic PROJECT/topics/t name = "PROJECT/topics/t" => keeps
+        pubsub_topic PROJECT/topics/t name = "projects/${var.x}/topics/t" => keeps
+        pubsub_topic PROJECT/topics/t name = var.x => keeps
+        # A default or a sensitive value proves no change, and a number may be the same project.
+        pubsub_topic PROJECT/topics/t name = var.with_default => keeps
+        pubsub_topic PROJECT/topics/t name = sensitive("new") => keeps
+        pubsub_topic PROJECT/topics/t name = "t"; project = "123456789" => keeps
+        pubsub_topic PROJECT/topics/t name = "new"; lifecycle {; ignore_changes = [name]; } => keeps
+        pubsub_topic PROJECT/topics/t name = "new"; lifecycle {; ignore_changes = all; } => keeps
+        # The ID in the state, `t`, doesn't fit the type's ID form, so it reveals no name.
         pubsub_topic t name = "new" => keeps
+        # The same comparison works for other types' ID forms.
         storage_bucket https://www.googleapis.com/storage/v1/b/shop name = "new" => replaces
         storage_bucket https://www.googleapis.com/storage/v1/b/shop name = "shop"; location = "US" => keeps
-        compute_instance_template P/global/instanceTemplates/t-123 name_prefix = "t-" => keeps
-        compute_subnetwork P/regions/eu1/subnetworks/s name = "s"; region = "regions/eu1" => keeps
-        service_account P/serviceAccounts/ci@acme-prod.iam.gserviceaccount.com account_id = "new" => replaces
-        service_account P/serviceAccounts/ci@acme-prod.iam.gserviceaccount.com account_id = "ci" => keeps
-        service_account P/serviceAccounts/1234567890 account_id = "ci" => keeps
-        container_node_pool P/locations/l/clusters/c/nodePools/p name = "p"; cluster = "new" => replaces
-        container_node_pool P/locations/l/clusters/c/nodePools/p name = "p"; cluster = "P/locations/l/clusters/c" => keeps
-        kms_crypto_key P/locations/l/keyRings/r/cryptoKeys/k name = "new"; key_ring = var.x => replaces
-        kms_crypto_key P/locations/l/keyRings/r/cryptoKeys/k name = "k"; key_ring = "acme-prod/l/r" => keeps
-        dns_record_set P/managedZones/z/rrsets/a.test./A name = "b.test."; type = "A" => replaces
-        dns_record_set P/managedZones/z/rrsets/a.test./A name = "a.test."; type = "CNAME" => keeps
+        compute_instance_template PROJECT/global/instanceTemplates/t-123 name_prefix = "t-" => keeps
+        compute_subnetwork PROJECT/regions/eu1/subnetworks/s name = "s"; region = "regions/eu1" => keeps
+        service_account PROJECT/serviceAccounts/ci@acme-prod.iam.gserviceaccount.com account_id = "new" => replaces
+        service_account PROJECT/serviceAccounts/ci@acme-prod.iam.gserviceaccount.com account_id = "ci" => keeps
+        # A numeric ID doesn't reveal the name.
+        service_account PROJECT/serviceAccounts/1234567890 account_id = "ci" => keeps
+        # The parent's name is part of the ID too, and one changed part is enough.
+        container_node_pool PROJECT/locations/l/clusters/c/nodePools/p name = "p"; cluster = "new" => replaces
+        container_node_pool PROJECT/locations/l/clusters/c/nodePools/p name = "p"; cluster = "PROJECT/locations/l/clusters/c" => keeps
+        kms_crypto_key PROJECT/locations/l/keyRings/r/cryptoKeys/k name = "new"; key_ring = var.x => replaces
+        kms_crypto_key PROJECT/locations/l/keyRings/r/cryptoKeys/k name = "k"; key_ring = "acme-prod/l/r" => keeps
+        dns_record_set PROJECT/managedZones/z/rrsets/a.test./A name = "b.test."; type = "A" => replaces
+        # A change of the record's type isn't treated as a rename.
+        dns_record_set PROJECT/managedZones/z/rrsets/a.test./A name = "a.test."; type = "CNAME" => keeps
     "#};
     check_replacements(
         "google",
         GOOGLE,
-        &table.replace("P/", "projects/acme-prod/"),
+        &table.replace("PROJECT/", "projects/acme-prod/"),
     );
 }
 
 #[test]
 fn renaming_an_azure_resource_forces_replacement() {
     let table = indoc! {r#"
-        resource_group SUB/resourceGroups/shop name = "new" => replaces
-        resource_group SUB/resourceGroups/shop name = "Shop" => keeps
-        resource_group SUB/resourcegroups/SHOP name = "sh${var.x}" => keeps
-        resource_group SUB/resourceGroups/äpfel name = "Äpfel" => keeps
-        resource_group SUB/resourceGroups/shop name = "shop"; tags = { a = "b" } => keeps
-        key_vault RG/KeyVault/vaults/v name = "v"; resource_group_name = "new" => replaces
-        key_vault RG/KeyVault/vaults/v name = "v"; resource_group_name = "RG" => keeps
-        storage_container RG/Storage/storageAccounts/a/blobServices/default/containers/c name = "new" => replaces
-        storage_container RG/Storage/storageAccounts/a/blobServices/default/containers/c name = "c"; storage_account_name = "a" => keeps
+        resource_group SUBSCRIPTION_PATH/resourceGroups/shop name = "new" => replaces
+        # Azure names are compared case-insensitively.
+        resource_group SUBSCRIPTION_PATH/resourceGroups/shop name = "Shop" => keeps
+        resource_group SUBSCRIPTION_PATH/resourcegroups/SHOP name = "sh${var.x}" => keeps
+        resource_group SUBSCRIPTION_PATH/resourceGroups/äpfel name = "Äpfel" => keeps
+        resource_group SUBSCRIPTION_PATH/resourceGroups/shop name = "shop"; tags = { a = "b" } => keeps
+        key_vault IN_GROUP/KeyVault/vaults/v name = "v"; resource_group_name = "new" => replaces
+        key_vault IN_GROUP/KeyVault/vaults/v name = "v"; resource_group_name = "RG" => keeps
+        storage_container IN_GROUP/Storage/storageAccounts/a/blobServices/default/containers/c name = "new" => replaces
+        storage_container IN_GROUP/Storage/storageAccounts/a/blobServices/default/containers/c name = "c"; storage_account_name = "a" => keeps
+        # This ID doesn't fit the type's ID form, so it reveals no name.
         storage_container https://a.blob.core.windows.net/c name = "c" => keeps
-        monitor_diagnostic_setting RG/KeyVault/vaults/v|d name = "new" => replaces
-        monitor_diagnostic_setting RG/KeyVault/vaults/v|d name = "d"; target_resource_id = "RG/KeyVault/vaults/v/" => keeps
-        key_vault_access_policy RG/KeyVault/vaults/v/objectId/o/applicationId/a object_id = "o"; application_id = "a" => keeps
+        monitor_diagnostic_setting IN_GROUP/KeyVault/vaults/v|d name = "new" => replaces
+        monitor_diagnostic_setting IN_GROUP/KeyVault/vaults/v|d name = "d"; target_resource_id = "IN_GROUP/KeyVault/vaults/v/" => keeps
+        key_vault_access_policy IN_GROUP/KeyVault/vaults/v/objectId/o/applicationId/a object_id = "o"; application_id = "a" => keeps
     "#};
     check_replacements("azurerm", AZURE, table);
 }
 
 #[test]
-fn generated_id_patterns_use_only_force_new_arguments_and_known_parent_types() {
+fn generated_id_patterns_use_only_arguments_that_force_replacement() {
     for name in types_with_generated_form() {
-        let known = ResourceType::find(name);
-        assert!(known.has_predictable_id(), "{name}");
-        assert!(known.foreign_id.is_none() && !known.carries_id, "{name}");
-        let replacing = ComparedArgument::list(Mode::Managed, name);
-        let parts = known.id.iter().flat_map(|form| &form.parts);
+        let resource_type = ResourceType::find(name);
+        assert!(resource_type.has_predictable_id(), "{name}");
+        // The ID is the object's own, rather than borrowed from another object.
+        assert!(
+            resource_type.foreign_id.is_none() && !resource_type.carries_id,
+            "{name}"
+        );
+        let force_new_arguments = ComparedArgument::list(Mode::Managed, name);
+        let parts = resource_type.id.iter().flat_map(|form| &form.parts);
         for (path, forms) in parts.flat_map(|(_, template)| template.attributes()) {
-            assert!(replacing.iter().any(|it| it.path == path), "{name}.{path}");
+            assert!(
+                force_new_arguments.iter().any(|it| it.path == path),
+                "{name}.{path}"
+            );
+            // An argument that holds a parent's ID must name a type with an ID form, or `*` for
+            // any.
             if let [NormalForm::Id(parent)] = forms {
                 let has_form = ResourceType::find(parent).has_predictable_id();
                 assert!(has_form || *parent == "*", "{name}.{path}");
@@ -387,12 +444,13 @@ fn generated_id_patterns_use_only_force_new_arguments_and_known_parent_types() {
     }
 }
 
-/// The expected value is the last field of the ARN.
+/// Each case is a type, its space-separated arguments, and the last field of the predicted ARN.
 #[test]
 fn aws_arns_are_predicted_from_arguments() {
     for (resource_type, arguments, expected) in [
         ("aws_iam_role", "name=a", Some("role/a")),
         ("aws_iam_role", "name=a path=/b/", Some("role/b/a")),
+        // The provider generates the name.
         ("aws_iam_role", "name_prefix=a", None),
         ("aws_iam_role", "name=", None),
         ("aws_ssm_parameter", "name=a", Some("parameter/a")),
@@ -418,6 +476,7 @@ fn aws_arns_are_predicted_from_arguments() {
             "name=a cluster=arn:aws:ecs:eu-west-1:111122223333:cluster/b",
             Some("service/b/a"),
         ),
+        // The bucket isn't a plain name, or the provider would rewrite the key.
         ("aws_s3_object", "bucket=arn:aws:s3:::a key=b", None),
         ("aws_s3_object", "bucket=a key=./b", None),
         ("aws_s3_object", "bucket=a key=/b", None),
@@ -428,6 +487,7 @@ fn aws_arns_are_predicted_from_arguments() {
                 arguments.find_map(|argument| argument.strip_prefix(name)?.strip_prefix('='));
             text.map_or(Value::null(Type::Text), Value::text)
         };
+        // The second closure supplies `x` as the partition, region and account.
         let arn = ResourceType::find(resource_type).fill_id(&argument, &|_| Some("x".into()));
         let name = arn.as_deref().map(|arn| Arn::split(arn).unwrap().resource);
         assert_eq!(name, expected, "{resource_type} {arguments}");
@@ -436,16 +496,18 @@ fn aws_arns_are_predicted_from_arguments() {
 
 #[test]
 fn id_pattern_can_read_arguments_in_nested_blocks() {
+    // `=default` is the constant to use if the namespace isn't set.
     let form = IdForm::try_from("things/{metadata.namespace, =default}/{metadata.name}").unwrap();
+    // `add_names` needs a `'static` form.
     let form = Box::leak(Box::new(form));
-    let blocks = |name| {
+    let metadata_block = |name| {
         Value::tuple(vec![Value::object(vec![ValueEntry::new(
             "name",
             Value::text(name),
         )])])
     };
     let id = form.fill(&|input| match input {
-        KeyInput::Attribute(path) => at_path(&blocks("a"), split_path(path).1),
+        KeyInput::Attribute(path) => at_path(&metadata_block("a"), split_path(path).1),
         _ => unreachable!(),
     });
     assert_eq!(id.unwrap(), "things/default/a");
@@ -454,6 +516,10 @@ fn id_pattern_can_read_arguments_in_nested_blocks() {
     let mut names = RecordedNames::new();
     form.add_names("things/default/a", &mut names);
     assert!(names.iter().all(|name| name.argument == "metadata"));
-    let differs = |new| names.iter().any(|name| name.differs_from(&blocks(new)));
+    let differs = |new| {
+        names
+            .iter()
+            .any(|name| name.differs_from(&metadata_block(new)))
+    };
     assert_eq!((differs("a"), differs("b")), (false, true));
 }

@@ -1,6 +1,6 @@
-//! Tests for building the ID that an `import` block needs from a resource instance in the state,
-//! and for refusing to when the ID is unknown, secret or unsafe to import. An inventory is our
-//! cached copy of a state.
+//! Tests for building the ID that an `import` block needs from a resource instance in the state (a
+//! `StateRow`), and for refusing to when the ID is unknown, secret or unsafe to import. `hunter2`
+//! stands for a secret that must never be stored. An inventory is our cached copy of a state.
 
 use std::time::UNIX_EPOCH;
 
@@ -20,9 +20,9 @@ fn parse(file: &Json) -> State {
     state::read(file.to_string().as_bytes()).unwrap()
 }
 
-/// Reads a state with one resource, whose attribute `marked` is sensitive.
-fn read_state(resource_type: &str, attributes: &Json, marked: &str) -> State {
-    let marks = json!([[{ "type": "get_attr", "value": marked }]]);
+/// Reads a state with one resource, which marks the attribute named by `sensitive`.
+fn read_state(resource_type: &str, attributes: &Json, sensitive: &str) -> State {
+    let marks = json!([[{ "type": "get_attr", "value": sensitive }]]);
     let instance = json!({ "attributes": attributes, "sensitive_attributes": marks });
     parse(&json!({ "version": 4, "resources": [
         { "mode": "managed", "type": resource_type, "name": "r", "instances": [instance] },
@@ -52,23 +52,26 @@ fn write_inventory(state: &State) -> Json {
     inventory
 }
 
-/// Returns the import ID of a resource whose attribute `marked` is sensitive. Also checks that
-/// every state format yields the same ID, and that none of them keeps the secret `hunter2`.
+/// Returns the import ID of a resource, with the attribute named by `sensitive` marked as such.
+/// Also checks that every state format yields the same ID, and that none keeps the secret
+/// `hunter2`.
 #[track_caller]
-fn marked_id(
+fn import_id_with_sensitive(
     resource_type: &str,
     attributes: &Json,
-    marked: &str,
+    sensitive: &str,
 ) -> Result<String, ImportRefusal> {
-    let local = read_state(resource_type, attributes, marked);
+    let local = read_state(resource_type, attributes, sensitive);
     let values = json!({ "root_module": { "resources": [{
         "mode": "managed", "type": resource_type, "name": "r",
-        "values": attributes, "sensitive_values": { marked: true },
+        "values": attributes, "sensitive_values": { sensitive: true },
     }] } });
     let plan = json!({ "format_version": "1.2", "terraform_version": "1.11.5", "planned_values": {},
         "prior_state": { "values": values }, "resource_changes": [], "configuration": {} });
     let id = local.rows.unpack_all()[0].row.import_id();
     for state in [
+        // The same resource as `terraform show -json` output, a saved plan, an inventory, and our
+        // binary cache.
         parse(&json!({ "format_version": "1.0", "values": values })),
         state::saved_plan::read_plan(&mut plan.to_string().as_bytes(), |_, _| true)
             .unwrap()
@@ -87,19 +90,20 @@ fn marked_id(
     id
 }
 
-/// Like [`marked_id`], but without a sensitive attribute.
+/// Like [`import_id_with_sensitive`], but without a sensitive attribute.
 #[track_caller]
-fn id(resource_type: &str, attributes: &Json) -> Result<String, ImportRefusal> {
-    marked_id(resource_type, attributes, "unused")
+fn import_id(resource_type: &str, attributes: &Json) -> Result<String, ImportRefusal> {
+    import_id_with_sensitive(resource_type, attributes, "unused")
 }
 
 /// Returns the resource instance as cached by an older release, which didn't store the attributes
 /// that are only needed for imports.
-fn older_row(resource_type: &str, attributes: &Json) -> StateRow {
+fn cached_by_older_release(resource_type: &str, attributes: &Json) -> StateRow {
     let mut inventory = write_inventory(&read_state(resource_type, attributes, "unused"));
     let resource = inventory["resources"][0].as_object_mut().unwrap();
     resource.remove("import_values");
     let state = parse(&inventory);
+    // The missing field alone doesn't mark the whole cached state as outdated.
     assert!(!state.is_from_older_release());
     state.rows.unpack_all()[0].row.clone()
 }
@@ -159,28 +163,35 @@ fn import_id_preserves_the_spelling_in_the_state() {
             "a1",
         ),
     ] {
-        assert_eq!(id(resource_type, &attributes).as_deref(), Ok(expected));
+        assert_eq!(
+            import_id(resource_type, &attributes).as_deref(),
+            Ok(expected)
+        );
     }
 }
 
 #[test]
 fn a_type_without_a_safe_import_is_refused() {
-    let refusal = |resource_type| id(resource_type, &json!({ "id": "a" })).unwrap_err();
+    let refusal = |resource_type| import_id(resource_type, &json!({ "id": "a" })).unwrap_err();
+    // We don't know the format of these types' import IDs.
     for resource_type in ["aws_new_type", "acme_thing", "google_new_iam_member"] {
         assert_eq!(refusal(resource_type), ImportRefusal::NoTemplate);
     }
+    // The provider can't import these.
     for resource_type in ["null_resource", "google_service_account_key"] {
         assert_eq!(refusal(resource_type), ImportRefusal::Unsupported);
     }
+    // These can be imported, but doing so would cause damage.
     for resource_type in ["aws_iam_access_key", "random_password"] {
         assert!(matches!(refusal(resource_type), ImportRefusal::Harmful(_)));
     }
+    // A route's import ID needs attributes other than `id`, which this state lacks.
     assert_eq!(refusal("aws_route"), ImportRefusal::NotRecorded);
 }
 
 #[test]
-fn same_type_name_from_another_provider_has_no_import_id() {
-    let mut row = older_row("postgresql_database", &json!({ "name": "shop" }));
+fn type_from_an_unknown_provider_with_a_familiar_name_has_no_import_id() {
+    let mut row = cached_by_older_release("postgresql_database", &json!({ "name": "shop" }));
     assert_eq!(row.import_id().unwrap(), "shop");
     row.provider = "registry.terraform.io/acme/postgresql".into();
     assert_eq!(row.import_id(), Err(ImportRefusal::NoTemplate));
@@ -188,25 +199,31 @@ fn same_type_name_from_another_provider_has_no_import_id() {
 
 #[test]
 fn import_is_refused_if_the_block_sets_an_argument_that_import_ignores() {
-    let row = older_row("vault_policy", &json!({ "name": "read" }));
-    let id = |namespace: Option<&'static str>| {
+    let row = cached_by_older_release("vault_policy", &json!({ "name": "read" }));
+    // The callback looks up the arguments of the new `resource` block, which sets at most
+    // `namespace`.
+    let id_with_namespace = |namespace: Option<&'static str>| {
         row.import_id_for_block(&|name| known(namespace.filter(|_| name == "namespace")))
     };
-    assert_eq!(id(None).unwrap(), "read");
-    assert_eq!(id(Some("a")), Err(ImportRefusal::RefusedWith("namespace")));
+    assert_eq!(id_with_namespace(None).unwrap(), "read");
+    assert_eq!(
+        id_with_namespace(Some("a")),
+        Err(ImportRefusal::RefusedWith("namespace"))
+    );
 }
 
 #[test]
 fn ecs_service_import_id_is_the_same_for_a_cluster_name_or_arn() {
     for cluster in ["main", "arn:aws:ecs:r:1:cluster/main"] {
         let service = json!({ "arn": "arn:aws:ecs:r:1:service/main/shop", "cluster": cluster });
-        assert_eq!(id("aws_ecs_service", &service).unwrap(), "main/shop");
+        assert_eq!(import_id("aws_ecs_service", &service).unwrap(), "main/shop");
     }
 }
 
 #[test]
 fn import_is_refused_if_the_id_would_contain_a_sensitive_value() {
-    for (resource_type, attributes, marked) in [
+    for (resource_type, attributes, sensitive) in [
+        // The provider copies the sensitive name into the ARN without marking the ARN as sensitive.
         ("aws_dynamodb_table", json!({ "arn": TABLE_ARN }), "name"),
         (
             "aws_s3_bucket_logging",
@@ -215,11 +232,12 @@ fn import_is_refused_if_the_id_would_contain_a_sensitive_value() {
         ),
     ] {
         assert_eq!(
-            marked_id(resource_type, &attributes, marked),
+            import_id_with_sensitive(resource_type, &attributes, sensitive),
             Err(ImportRefusal::Sensitive)
         );
     }
-    let group = marked_id("aws_security_group", &json!({ "id": "sg-1" }), "name");
+    // A generated ID doesn't contain the sensitive name.
+    let group = import_id_with_sensitive("aws_security_group", &json!({ "id": "sg-1" }), "name");
     assert_eq!(group.unwrap(), "sg-1");
 }
 
@@ -229,15 +247,16 @@ fn import_id_with_a_hashed_personal_name_needs_the_name_from_the_new_block() {
     let member = "user:hunter2@Example.com";
     let grant = json!({ "project": "p", "role": "r", "member": member });
     let refusal = Err(ImportRefusal::Personal("member"));
-    assert_eq!(id("google_project_iam_member", &grant), refusal);
-    let row = older_row("google_project_iam_member", &grant);
-    let with = |written: &'static str| row.import_id_for_block(&|_| known(Some(written)));
-    assert_eq!(with(member), Ok(format!("p r {member}")));
-    assert_eq!(with("user:other@example.com"), refusal);
+    assert_eq!(import_id("google_project_iam_member", &grant), refusal);
+    let row = cached_by_older_release("google_project_iam_member", &grant);
+    // The name in the new block is only used if it matches the hash.
+    let id_for_block = |member: &'static str| row.import_id_for_block(&|_| known(Some(member)));
+    assert_eq!(id_for_block(member), Ok(format!("p r {member}")));
+    assert_eq!(id_for_block("user:other@example.com"), refusal);
 
     let user = json!({ "project": "p", "instance": "i", "name": "hunter2" });
     assert_eq!(
-        id("google_sql_user", &user),
+        import_id("google_sql_user", &user),
         Err(ImportRefusal::Personal("name"))
     );
     let state = read_state("google_sql_user", &user, "unused");
@@ -249,8 +268,10 @@ fn import_id_with_a_hashed_personal_name_needs_the_name_from_the_new_block() {
 
 #[test]
 fn older_cached_state_yields_an_import_id_only_if_it_has_the_needed_attributes() {
+    // A route's attributes were already cached in order to detect overlapping routes. Cached state
+    // that is even older lacks them.
     let route = json!({ "route_table_id": "rtb-1", "destination_ipv6_cidr_block": "::/0" });
-    let mut route = older_row("aws_route", &route);
+    let mut route = cached_by_older_release("aws_route", &route);
     assert_eq!(route.import_id().unwrap(), "rtb-1_::/0");
     route.attributes.missing.overlaps = true;
     assert_eq!(route.import_id(), Err(ImportRefusal::NotStored));
@@ -269,7 +290,7 @@ fn older_cached_state_yields_an_import_id_only_if_it_has_the_needed_attributes()
             Err(&ImportRefusal::NotStored),
         ),
     ] {
-        let row = older_row(resource_type, &attributes);
+        let row = cached_by_older_release(resource_type, &attributes);
         assert_eq!(row.import_id(), Err(ImportRefusal::NotStored));
         let id = row.import_id_for_block(&|_| KeyValues::new());
         assert_eq!(id.as_deref(), for_plain_block);
@@ -284,10 +305,10 @@ fn every_entry_in_the_generated_import_tables_can_be_loaded() {
 }
 
 #[test]
-fn every_key_or_data_store_type_has_an_import_id_or_a_reason_to_refuse() {
-    let rows = load_all_rows().filter(|(_, row)| row.holds_data || row.is_key);
-    for (name, row) in rows {
-        let mut rules = row.import.iter();
+fn encryption_keys_and_data_stores_have_an_import_id_or_a_reason_to_refuse() {
+    let types = load_all_rows().filter(|(_, entry)| entry.holds_data || entry.is_key);
+    for (name, entry) in types {
+        let mut rules = entry.import.iter();
         assert!(
             rules.any(|it| matches!(it.form(), Ok(_) | Err(ImportRefusal::Harmful(_)))),
             "{name}"

@@ -1,5 +1,6 @@
 //! Tests for finding mentions: IDs and names in a resource's attributes that suggest it uses
-//! another object. Mentions are only kept as hashes. A row is one resource instance in the state.
+//! another object. Mentions are only kept as hashes. A `StateRow` is one resource instance in the
+//! state.
 
 mod keys;
 mod names;
@@ -34,7 +35,8 @@ fn hash(text: &str) -> IdHash {
     *hashes(text).last().unwrap_or_else(|| panic!("{text}"))
 }
 
-/// Reads a resource instance from a line in the fixture format.
+/// Reads a resource instance from a line that gives its address and then its attributes, as
+/// `arn=VALUE`, `.NAME=VALUE` or, for a list, `.NAME[]=A,B`.
 fn read_row(line: &str) -> StateRow {
     let state = state::read(state_json("", line).as_bytes()).unwrap();
     state.rows.unpack_all()[0].row.clone()
@@ -76,27 +78,35 @@ fn id_hashes_are_stable_across_releases() {
 #[test]
 fn strings_that_do_not_name_one_object_are_not_mentions() {
     for text in [
+        // These only resemble a short EC2 ID, which has a known prefix and 8 or 17 hexadecimal
+        // digits.
         "correct-horse-battery",
         "password-0123abcd",
         "subnet-0123abc",
         "subnet-0123abcde",
         "my-subnet-0123abcd",
+        // A bare GUID could be anything.
         "12345678-1234-1234-1234-123456789abc",
+        // The name is missing or is a pattern.
         "arn:aws:s3:::",
         "arn:aws:s3:::logs-*",
         "arn:aws:s3:::logs-${aws:username}/a",
         "arn:aws:iam::*:role/run",
         "arn:aws:secretsmanager:eu-west-1:111122223333:secret:db-??????",
         "arn:aws:logs:eu-west-1:111122223333:*",
+        // No stack manages an account, an AWS-managed policy or a session.
         "arn:aws:iam::111122223333:root",
         "arn:aws:iam::aws:policy/ReadOnlyAccess",
         "arn:aws:sts::111122223333:assumed-role/run/session",
+        // This is prose.
         "arn:aws:iam::111122223333:role/run is gone",
+        // These only resemble Google Cloud or Azure IDs.
         "projects/x/a",
         "projects/-/serviceAccounts/a",
         "https://example.test/projects/shop-prod/topics/a",
         "https://example.test/keys/a/1",
         "/subscriptions/none/resourceGroups/a",
+        // These aren't valid JSON documents.
         "{\"Resource\": \"arn:aws:s3:::cut-off",
         r#"["arn:aws:s3:::logs"] and more"#,
     ] {
@@ -104,7 +114,7 @@ fn strings_that_do_not_name_one_object_are_not_mentions() {
     }
 }
 
-/// Each line lists several ways to refer to one object.
+/// Each line lists several ways to refer to one object, and no two lines may share a hash.
 #[test]
 fn all_spellings_of_an_id_have_the_same_hash() {
     let table = "
@@ -118,15 +128,16 @@ fn all_spellings_of_an_id_have_the_same_hash() {
         projects/shop-prod/topics/t pubsub.googleapis.com/projects/shop-prod/topics/t
         https://www.googleapis.com/storage/v1/b/logs storage.googleapis.com/logs //storage.googleapis.com/projects/_/buckets/logs projects/_/buckets/logs/objects/a
         https://a.vault.azure.net/keys/k https://a.vault.azure.net/keys/K/0123";
-    let mut objects = Vec::new();
+    let mut earlier_hashes = Vec::new();
     for line in table.trim().lines() {
         let first = hash(line.split_whitespace().next().unwrap());
         for text in line.split_whitespace() {
             assert_eq!(hashes(text), [first], "{text}");
         }
-        assert!(!objects.contains(&first), "{line}");
-        objects.push(first);
+        assert!(!earlier_hashes.contains(&first), "{line}");
+        earlier_hashes.push(first);
     }
+    // Azure IDs are case-insensitive, but ARNs aren't.
     assert_eq!(hash(AZURE_SUBNET), hash(&AZURE_SUBNET.to_uppercase()));
     assert_ne!(hash(ROLE), hash(&ROLE.replace("run", "Run")));
 }
@@ -141,7 +152,7 @@ fn dynamodb_stream_arn_also_mentions_its_table() {
 /// The kind says how strongly the resource depends on the role: a `Permission` stays valid without
 /// it, a `Use` needs it, and a `Binding` breaks even if it is recreated.
 #[test]
-fn ids_in_json_documents_are_mentions_unless_denied_negated_or_descriptive() {
+fn id_in_a_json_document_is_a_mention_only_if_the_document_depends_on_it() {
     use MentionKind::{Permission, Use};
     let condition = |operator: &str| json!({ operator: {"aws:SourceArn": ROLE} });
     for (statement, expected) in [
@@ -157,12 +168,14 @@ fn ids_in_json_documents_are_mentions_unless_denied_negated_or_descriptive() {
             json!({"Effect": "Allow", "Condition": condition("ArnLike")}),
             Some(Use),
         ),
+        // These aren't policy statements. `notification` isn't a negation, despite its `not`.
         (json!({"Type": "Task", "Resource": ROLE}), Some(Use)),
         (
             json!({"secrets": [{"valueFrom": ROLE}], "Effect": [1]}),
             Some(Use),
         ),
         (json!({"notification": ROLE}), Some(Use)),
+        // The role is denied or excluded.
         (
             json!({"Effect": "Deny", "Resource": ROLE, "Condition": condition("ArnLike")}),
             None,
@@ -177,8 +190,10 @@ fn ids_in_json_documents_are_mentions_unless_denied_negated_or_descriptive() {
             None,
         ),
         (json!({"resources": [{"anything-but": ROLE}]}), None),
+        // Comments and labels only describe.
         (json!({"Comment": ROLE, "dockerLabels": {"a": ROLE}}), None),
     ] {
+        // The `Deny` in a neighboring statement must have no effect.
         let document = json!({ "Statement": [statement, {"Effect": "Deny"}] });
         let expected = Vec::from_iter(expected.map(|kind| (hash(ROLE), kind)));
         assert_eq!(
@@ -186,6 +201,7 @@ fn ids_in_json_documents_are_mentions_unless_denied_negated_or_descriptive() {
             expected,
             "{document}"
         );
+        // The document is also found when it is encoded as a string inside another one.
         assert_eq!(
             find_mentions(&json!([document.to_string()]).to_string()),
             expected
@@ -195,6 +211,8 @@ fn ids_in_json_documents_are_mentions_unless_denied_negated_or_descriptive() {
 
 #[test]
 fn own_ids_and_ids_in_tags_or_descriptions_are_not_mentions() {
+    // `id` and `arn` are the function's own, as is the dead letter target, and the provider
+    // computes `signing_job_arn`.
     let function = "arn:aws:lambda:eu-west-1:111122223333:function:f";
     let attributes = json!({
         "id": ROLE, "arn": function, "role": ROLE, "description": ROLE, "signing_job_arn": ROLE,
@@ -206,6 +224,7 @@ fn own_ids_and_ids_in_tags_or_descriptions_are_not_mentions() {
         attributes_with_mentions("aws_lambda_function", attributes),
         ["environment", "role", "vpc_config", "vpc_config.vpc_id"]
     );
+    // Any type can mention an object, even an unknown one, unless it manages no real object.
     let network = json!({"vpc_id": "vpc-0123abcd", "subnet_id": SUBNET});
     assert_eq!(
         attributes_with_mentions("aws_lb", network.clone()),
@@ -218,6 +237,7 @@ fn own_ids_and_ids_in_tags_or_descriptions_are_not_mentions() {
     assert_eq!(attributes_with_mentions("terraform_data", network), [""; 0]);
     let zone = json!({"vpc": [{"vpc_id": "vpc-0123abcd", "description": ROLE}]});
     assert_eq!(attributes_with_mentions("aws_route53_zone", zone), ["vpc"]);
+    // `not_scopes` lists exclusions.
     let assignment = json!({"scope": AZURE_SUBNET, "not_scopes": [AZURE_SUBNET]});
     assert_eq!(
         attributes_with_mentions("azurerm_role_assignment", assignment),
@@ -227,13 +247,14 @@ fn own_ids_and_ids_in_tags_or_descriptions_are_not_mentions() {
 
 #[test]
 fn mention_is_found_next_to_invalid_utf8_and_out_of_range_numbers() {
+    // `LATIN` and `HUGE` are placeholders for values that `serde_json` can't represent.
     let line = format!("aws_lambda_function.a .layers[]=LATIN,HUGE,{ROLE}");
     let text = state_json("", &line).replace("\"HUGE\"", "1e999");
     let (before, after) = text.split_once("LATIN").unwrap();
     let bytes = [before.as_bytes(), b"caf\xe9", after.as_bytes()].concat();
-    for read in [state::read(&bytes), state::read_stream(&*bytes)] {
+    for parsed in [state::read(&bytes), state::read_stream(&*bytes)] {
         assert_eq!(
-            read.unwrap().rows.unpack_all()[0].row.attributes.mentions[0].id,
+            parsed.unwrap().rows.unpack_all()[0].row.attributes.mentions[0].id,
             hash(ROLE)
         );
     }
@@ -268,6 +289,7 @@ fn data_source_mentions_its_results_but_not_its_filters() {
     let row = read_instance("data", "aws_subnets", json!({ "attributes": attributes }));
     let ids = Vec::from_iter(row.attributes.mentions.iter().map(|it| it.id));
     assert_eq!(ids, [hash(SUBNET)]);
+    // A data source doesn't own the object that it finds.
     assert_eq!(
         read_row(&format!("data.aws_iam_role.a arn={ROLE}"))
             .own_ids()
@@ -276,10 +298,11 @@ fn data_source_mentions_its_results_but_not_its_filters() {
     );
 }
 
-/// Each line is a resource instance in the fixture format, followed by the IDs that it owns. A
-/// policy or association that reuses its parent's ID owns none.
+/// Each line is a resource instance (see [`read_row`]), followed by the IDs that it owns, which are
+/// those that other resources can mention. A policy or association that reuses its parent's ID owns
+/// none.
 #[test]
-fn resource_owns_its_own_ids_but_not_those_borrowed_from_another_object() {
+fn id_borrowed_from_a_parent_object_is_not_owned_by_the_resource() {
     let table = format!(
         "aws_subnet.a arn=arn:aws:ec2:r:1:subnet/{SUBNET} => arn:aws:ec2:r:1:subnet/{SUBNET} {SUBNET}
         aws_nat_gateway.a .id=nat-0123abcd => nat-0123abcd
@@ -302,8 +325,10 @@ fn resource_owns_its_own_ids_but_not_those_borrowed_from_another_object() {
         expected.sort();
         assert_eq!(Vec::from_iter(read_row(row).own_ids()), expected, "{row}");
     }
+    // An S3 object doesn't own its bucket's ARN.
     let object = read_row("aws_s3_object.a arn=arn:aws:s3:::logs/a");
     assert!(object.own_ids().all(|id| id != hash("arn:aws:s3:::logs")));
+    // A borrowed ID is a mention of the object that it belongs to.
     let policy = read_row("aws_sns_topic_policy.a arn=arn:aws:sns:r:1:t");
     assert_eq!(policy.attributes.mentions[0].id, hash("arn:aws:sns:r:1:t"));
 }
@@ -351,6 +376,8 @@ fn plan_records_mentions_before_and_after_a_change() {
             "after_unknown": {"layers": [], "vpc_config": [{"subnet_ids": true}]},
         }),
     );
+    // Before the change, the function mentions the role and the subnet. Afterwards, its subnets are
+    // unknown, which leaves the role.
     assert_eq!(recorded.attributes.mentions.len(), 2);
     let after = change.after.unwrap();
     assert_eq!(after.row.attributes.mentions.len(), 1);
@@ -359,10 +386,13 @@ fn plan_records_mentions_before_and_after_a_change() {
 
 #[test]
 fn plan_lists_the_ids_that_stop_existing_after_a_change() {
+    // Returns the IDs that a planned change makes invalid.
     let lost = |resource_type: &str, actions: &[&str], before: &Value, after: Value| {
         let change = json!({"actions": actions, "before": before, "after": after});
         read_change(resource_type, change).1.lost_ids
     };
+    // A table has two IDs, its own ARN and its stream's. Disabling the stream loses only the
+    // latter.
     let stream = format!("{TABLE}/stream/1");
     let table = json!({"arn": TABLE, "stream_arn": stream, "stream_enabled": true});
     let change_table = |actions, after| lost("aws_dynamodb_table", actions, &table, after);
@@ -376,6 +406,8 @@ fn plan_lists_the_ids_that_stop_existing_after_a_change() {
     assert_eq!(change_table(&["delete"], Value::Null).len(), 2);
     assert_eq!(change_table(&["forget"], Value::Null), []);
 
+    // A task definition has two IDs as well. A replacement always loses the revision's ARN, but
+    // only loses the family's if the family is renamed.
     let family = "arn:aws:ecs:r:1:task-definition/web";
     let revision = format!("{family}:3");
     let task = json!({"arn": revision, "arn_without_revision": family, "family": "web"});

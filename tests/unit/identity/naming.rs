@@ -10,6 +10,7 @@ fn name_argument_must_refer_to_the_resource_itself() {
         ("aws_s3_bucket", "bucket", true),
         ("aws_db_instance", "db_instance_identifier", true),
         ("google_bigquery_dataset", "dataset_id", true),
+        // These name another object, such as the parent. `net` is only part of the word `subnet`.
         ("aws_subnet", "vpc_id", false),
         ("aws_subnet", "net_id", false),
         ("aws_s3_object", "bucket", false),
@@ -30,5 +31,6 @@ fn name_matches_the_end_of_an_id_only_after_a_separator() {
     assert!(id_has_name("shop.test", "shop.test."));
     assert!(!id_has_name("arn:aws:s3:::old-shop", "shop"));
     assert!(!id_has_name("arn:aws:s3:::", ""));
+    // A multi-byte character must not cause a panic.
     assert!(!id_has_name("ä", "a"));
 }

@@ -13,14 +13,24 @@ fn placeholder_percent_encodes_id_separators() {
 /// there is one.
 #[test]
 fn id_with_a_placeholder_matches_only_if_everything_else_is_equal() {
-    let account = "projects/‹›/serviceAccounts/ci@‹›.test";
+    let service_account = "projects/‹›/serviceAccounts/ci@‹›.test";
     for (unknown, other, expected) in [
         ("arn:a:b::‹›:role/ci", "arn:a:b::12:role/ci", Some("12")),
         ("arn:a:b::‹›:role/ci", "arn:a:b::12:role/x/ci", None),
-        (account, "projects/p/serviceAccounts/ci@p.test", Some("p")),
-        (account, "projects/p/serviceAccounts/ci@q.test", None),
+        (
+            service_account,
+            "projects/p/serviceAccounts/ci@p.test",
+            Some("p"),
+        ),
+        // Both placeholders must stand for the same value.
+        (
+            service_account,
+            "projects/p/serviceAccounts/ci@q.test",
+            None,
+        ),
     ] {
         assert_eq!(find_unknown_part(unknown, other), expected);
+        // The final name, `ci`, can be extracted whether or not the IDs match.
         assert_eq!(last_name(unknown), last_name(other));
     }
 }

@@ -5,7 +5,7 @@ use gantrycd_identity::{Mode, PlacementPart, ProviderBehavior, ProviderRules, Re
 use gantrycd_language::eval::Value;
 
 #[test]
-fn an_unknown_type_has_no_provider() {
+fn type_of_an_unsupported_provider_has_no_registry_source_or_id_attributes() {
     for name in ["awscc_s3_bucket", "random_id", ""] {
         let provider = ProviderRules::for_type(name);
         assert_eq!(provider.public_source(), None);
@@ -17,6 +17,7 @@ fn an_unknown_type_has_no_provider() {
                 .is_empty()
         );
     }
+    // For comparison, a supported provider is found by the type's prefix.
     assert_eq!(
         ProviderRules::for_type("cloudflare_record")
             .public_source()
@@ -27,6 +28,7 @@ fn an_unknown_type_has_no_provider() {
 
 #[test]
 fn provider_can_define_a_custom_location_such_as_a_cluster() {
+    // An imaginary provider whose `host` argument says which cluster its objects are in.
     struct Clusters;
     impl ProviderBehavior for Clusters {
         fn placement_settings(&self) -> &'static [(PlacementPart, &'static str)] {

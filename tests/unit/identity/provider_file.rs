@@ -5,7 +5,8 @@ use gantrycd_identity::UserFile;
 use gantrycd_identity::internals::ProviderFile;
 use indoc::indoc;
 
-/// A valid file for an imaginary feature flag provider.
+/// A valid file for an imaginary feature flag provider. Its rules say that a server has only one
+/// `flags_switch` per lowercased name, and that the data source fails if that switch is missing.
 const VALID: &str = indoc! {r#"
     {"provider": "flags", "sources": ["acme/flags"],
     "endpoint": {"kind": "flag-server", "argument": "url"},
@@ -29,6 +30,7 @@ fn mistake(texts: &[&str]) -> Option<String> {
 fn built_in_provider_files_are_valid() {
     let mistakes = ProviderFile::built_in_providers().filter_map(|(provider, text)| {
         let file = ProviderFile::parse_built_in(text);
+        // `endpoint()` only reads the start of the file, so it has to agree with a full parse.
         let has_endpoint = provider.endpoint().is_some();
         assert_eq!(
             has_endpoint,
@@ -41,7 +43,7 @@ fn built_in_provider_files_are_valid() {
 }
 
 #[test]
-fn every_built_in_rule_is_confirmed_by_a_run_or_cites_a_source() {
+fn every_built_in_rule_was_tested_with_the_real_provider_or_cites_a_source() {
     for (_, text) in ProviderFile::built_in_providers() {
         let file: serde_json::Value = serde_json::from_str(text).unwrap();
         for rule in file["rules"].as_array().unwrap() {
@@ -61,9 +63,15 @@ fn json_escapes_are_decoded_and_do_not_misplace_errors() {
         .replace("acme/", r"acme\/")
         .replace("\"reader\"", r#""r\u0065ader""#);
     assert_eq!(mistake(&[&escaped]), None);
-    let taken = mistake(&[VALID, &escaped]).unwrap();
-    assert!(taken.ends_with("already defines this provider"), "{taken}");
+    // `acme\/flags` is recognized as the source that the first file already defines.
+    let duplicate = mistake(&[VALID, &escaped]).unwrap();
+    assert!(
+        duplicate.ends_with("already defines this provider"),
+        "{duplicate}"
+    );
 
+    // Each case introduces one mistake into a file that has escapes in its `note`, and gives part
+    // of the expected result.
     let noted = VALID.replace(r#""role": "slot""#, note);
     for (old, new, expected) in [
         ("\"reader\"", "\"place\"", "\"place\": Unknown variant"),
@@ -89,6 +97,7 @@ fn each_mistake_is_reported_at_the_offending_text() {
         "acme/flags: Another file already defines this provider"
     );
     for (old, new, expected) in [
+        // Invalid JSON, or a field or value that isn't allowed.
         ("\"role", "\"rôle", "\"rôle\": Unknown field"),
         (
             r#""rules""#,
@@ -99,11 +108,13 @@ fn each_mistake_is_reported_at_the_offending_text() {
         ("|lower", "|upper", ": Unknown variant `upper`"),
         ("\n]}", "", ": EOF while parsing"),
         ("\"flags\"", "\"vault\"", "vault: This provider is built in"),
+        // `random` has no rules, but is built in too.
         (
             "\"flags\"",
             "\"random\"",
             "random: This provider is built in",
         ),
+        // A user's file can't take over a built-in provider's source or endpoint kind.
         (
             "acme/flags",
             "a.example/hashicorp/aws",
@@ -119,6 +130,7 @@ fn each_mistake_is_reported_at_the_offending_text() {
             "kubernetes",
             "kubernetes: This endpoint kind is reserved for a built-in provider",
         ),
+        // Nor can it read attributes of another provider's types.
         (
             "\"url\"",
             r#""url", "objects": {"aws_db_instance": ["id:password"]}"#,
@@ -129,6 +141,7 @@ fn each_mistake_is_reported_at_the_offending_text() {
             r#""types": {"flags_switch": {"references": {"token": null}}}, "rules"#,
             "token: Name the",
         ),
+        // Types must belong to this provider.
         ("flags_switch", "aws_db_instance", "aws_db_instance: "),
         (
             "flags_switch",
@@ -140,15 +153,19 @@ fn each_mistake_is_reported_at_the_offending_text() {
             r#""group": "kubernetes object", "role"#,
             "`kubernetes object` is reserved for built-in rules",
         ),
+        // Mistakes in a rule's `key`. The filters after `|` are called forms.
         (
             "|lower",
             "|starts:a",
             "flags_switch: A provider file can only use the forms",
         ),
+        // Values in a user's file are hashed, so both rules must filter `name` the same way.
         ("|lower", "", "name: This attribute is stored as a hash"),
         ("name|lower", "a[0].b", "a[0].b: Invalid attribute path"),
         ("name|lower", "@id", "Only `@endpoint`"),
+        // The first rule's key would have two parts, and the second's only one.
         ("name|lower", r#"a", "b"#, "differ in length"),
+        // Missing definitions and fields.
         (
             "\"server\",",
             "\"cluster\",",

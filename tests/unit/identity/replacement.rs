@@ -12,7 +12,7 @@ use gantrycd_inputs::state::read;
 use serde_json::{Value as Json, json};
 
 /// Reads an EC2 instance from state, and returns the digests kept for the argument at `path`.
-fn recorded(instance: Json, path: &str) -> Vec<ValueDigest> {
+fn digests_in_state(instance: Json, path: &str) -> Vec<ValueDigest> {
     // The type comes after the attributes, as it does after `jq --sort-keys`.
     let state = json!({ "version": 4, "resources": [
         { "instances": [instance], "mode": "managed", "name": "web", "type": "aws_instance" },
@@ -27,10 +27,10 @@ fn recorded(instance: Json, path: &str) -> Vec<ValueDigest> {
 }
 
 #[test]
-fn digests_distinguish_false_null_missing_block_and_unknown() {
+fn digests_distinguish_false_and_null_from_a_missing_block_or_attribute() {
     use ValueDigest::{False, NoBlock};
     let encrypted = |attributes| {
-        recorded(
+        digests_in_state(
             json!({ "attributes": attributes }),
             "root_block_device.encrypted",
         )
@@ -40,6 +40,7 @@ fn digests_distinguish_false_null_missing_block_and_unknown() {
     assert_eq!(with_value(json!(false)), [False]);
     assert_eq!(with_value(json!(null)), []);
     assert_eq!(encrypted(json!({ "root_block_device": [] })), [NoBlock]);
+    // An attribute that is absent from the state, rather than null, is unknown.
     assert_eq!(
         encrypted(json!({ "root_block_device": [{ "iops": 1 }] })),
         [ValueDigest::Unknown]
@@ -53,14 +54,17 @@ fn sensitive_values_scripts_and_documents_are_not_hashed() {
         "attributes": { "key_name": "hunter2" },
         "sensitive_attributes": [[{ "type": "get_attr", "value": "key_name" }]],
     });
-    assert_eq!(recorded(marked, "key_name"), [ValueDigest::Unknown]);
+    assert_eq!(digests_in_state(marked, "key_name"), [ValueDigest::Unknown]);
     for document in [
         "#!/bin/sh\necho hunter2",
         r#"{"password": "hunter2"}"#,
         "<key>hunter2</key>",
     ] {
         let instance = json!({ "attributes": { "key_name": document } });
-        assert_eq!(recorded(instance, "key_name"), [ValueDigest::Document]);
+        assert_eq!(
+            digests_in_state(instance, "key_name"),
+            [ValueDigest::Document]
+        );
     }
 }
 
@@ -81,7 +85,7 @@ fn argument(facts: &str) -> ComparedArgument {
 
 /// Compares a value in the state with a configured one. In both, `?` is unknown, `-` is a missing
 /// block and `null` is an unset argument. `|` separates blocks, and `,` separates list elements.
-fn compare(facts: &str, recorded: &str, configured: &str) -> ArgumentChange {
+fn compare(facts: &str, in_state: &str, configured: &str) -> ArgumentChange {
     let digests = |text: &str| {
         let values = text.split(['|', ',']).filter(|value| *value != "null");
         Vec::from_iter(values.map(|value| match value {
@@ -99,16 +103,16 @@ fn compare(facts: &str, recorded: &str, configured: &str) -> ArgumentChange {
             has_more: false,
         },
     };
-    argument(facts).compare(&digests(recorded), &configured)
+    argument(facts).compare(&digests(in_state), &configured)
 }
 
 /// Checks cases of the form `(facts, value in state, configured value, result)`. See [`argument`]
 /// and [`compare`] for the notation.
 #[track_caller]
 fn check(cases: &[(&str, &str, &str, ArgumentChange)]) {
-    for &(facts, recorded, configured, expected) in cases {
-        let found = compare(facts, recorded, configured);
-        assert_eq!(found, expected, "[{facts}] {recorded} => {configured}");
+    for &(facts, in_state, configured, expected) in cases {
+        let found = compare(facts, in_state, configured);
+        assert_eq!(found, expected, "[{facts}] {in_state} => {configured}");
     }
 }
 
@@ -123,24 +127,30 @@ fn changed_value_forces_replacement_but_a_different_spelling_does_not() {
         ("", "80", "443", Replaces),
         ("", "Web 443/tcp", "Database 5432/tcp", Replaces),
         (r#""ignorable""#, "80", "443", Replaces),
+        // `0` means that no value was recorded, so this object ignores the argument.
         (r#""ignorable""#, "0", "443", Same),
         ("", key, &key.replace("1234", "5678"), Replaces),
         (r#""may""#, "old", "new", MayReplace),
+        // Providers normalize case, spaces, trailing dots and numbers.
         ("", "westeurope", "West Europe", Same),
         ("", "example.com.", "example.com", Same),
         ("", "", ".", Same),
         ("", "www", ".", Replaces),
         ("", "80", "080.0", Same),
+        // A name matches an ARN or path that ends in it.
         ("", key, "1234", Same),
         ("", group, &format!("{group}:*"), Same),
         ("", "https://example.com/v1/networks/core", "core", Same),
+        // A name that doesn't match may still be another way to refer to the same object.
         (
             "",
             "https://example.com/v1/networks/core",
             "edge",
             MayReplace,
         ),
+        // JSON documents aren't hashed, so they can't be compared.
         ("", "{}", "{}", Unknown),
+        // If the state lacks the attribute, only an empty or false value is known to be harmless.
         ("", "?", "new", Unknown),
         ("", "?", "false", Same),
     ]);
@@ -148,17 +158,21 @@ fn changed_value_forces_replacement_but_a_different_spelling_does_not() {
 
 #[test]
 fn default_value_forces_replacement_only_if_the_state_has_another_value() {
-    let text = r#""removed", {"default": "gp2"}"#;
+    let with_default = r#""removed", {"default": "gp2"}"#;
     let switch = r#""switch", "removed", {"default": true}"#;
     check(&[
-        (text, "null", "gp2", Same),
-        (text, "?", "gp2", Same),
-        (text, "gp2", "null", Same),
-        (text, "projects/shop/types/gp2", "null", Same),
-        (text, "gp3", "gp2", Replaces),
-        (text, "gp3", "null", Replaces),
+        // The object already has the default value, or the state doesn't record any.
+        (with_default, "null", "gp2", Same),
+        (with_default, "?", "gp2", Same),
+        (with_default, "gp2", "null", Same),
+        (with_default, "projects/shop/types/gp2", "null", Same),
+        (with_default, "gp3", "gp2", Replaces),
+        (with_default, "gp3", "null", Replaces),
+        // Without `removed`, omitting the argument never forces replacement.
         (r#"{"default": "gp2"}"#, "gp3", "null", Same),
+        // The table lists no default, so the cloud's own may be `gp3`.
         (r#""removed""#, "gp3", "null", MayReplace),
+        // The provider keeps the existing value.
         (r#""removed", "computed""#, "gp3", "null", Same),
         (switch, "null", "true", Same),
         (switch, "false", "true", Replaces),
@@ -185,6 +199,8 @@ fn toggling_a_boolean_forces_replacement_in_both_directions() {
 fn list_and_block_changes_force_replacement_as_the_table_specifies() {
     let list = r#""list", "lost_element""#;
     check(&[
+        // The order of a list doesn't matter, and removing an element only does with
+        // `lost_element`.
         (list, "a,b", "b,a", Same),
         (list, "a", "a,b", Replaces),
         (list, "a,b", "a", Replaces),
@@ -195,32 +211,38 @@ fn list_and_block_changes_force_replacement_as_the_table_specifies() {
             "a",
             MayReplace,
         ),
+        // Adding the first block.
         (r#""new_block""#, "-", "a", Replaces),
         (r#""new_block", "computed""#, "-", "a", MayReplace),
         ("", "-", "a", Same),
+        // Adding or changing a second block.
         (r#""new_block""#, "a", "a|b", Replaces),
         ("", "a", "a|b", MayReplace),
         ("", "a|b", "a|c", Replaces),
+        // Removing the block proves nothing, because providers also record blocks that were never
+        // configured.
         (r#""new_block""#, "a", "-", Unknown),
         (r#""new_block", "computed""#, "a", "-", Same),
     ]);
 }
 
-/// The state also stores the value's type, so type names such as `tuple` aren't parts.
+/// The state stores a dynamically typed value together with its type. Type names such as `tuple`
+/// and `string` therefore appear only in the state column, and don't count as removed parts.
 #[test]
 fn removing_part_of_a_dynamically_typed_value_forces_replacement() {
-    let any = r#""dynamic""#;
+    let dynamic = r#""dynamic""#;
     check(&[
-        (any, "a,b,tuple,string", "a,b", Same),
-        (any, "a,b,tuple,string", "a", Replaces),
-        (any, "a,string", "null", Replaces),
-        (any, "false,bool", "null", Replaces),
-        (any, "object", "null", Same),
+        (dynamic, "a,b,tuple,string", "a,b", Same),
+        (dynamic, "a,b,tuple,string", "a", Replaces),
+        (dynamic, "a,string", "null", Replaces),
+        (dynamic, "false,bool", "null", Replaces),
+        (dynamic, "object", "null", Same),
     ]);
 }
 
-/// The stored text has one comma-separated field of digests for each path in `stored`. `b` wasn't
-/// stored, so it becomes `?`, and `cc` is no longer compared, so its `=3` is dropped.
+/// An older release cached the arguments `a`, `c`, `cc` and `d`, as one comma-separated field each:
+/// two digests for `a`, false (`f`) for `c`, one digest for `cc`, and nothing for `d`. Today's
+/// table adds `b`, which becomes unknown (`?`), and no longer compares `cc`, which is dropped.
 #[test]
 fn argument_missing_from_older_cached_state_is_unknown() {
     let arguments: ArgumentList =
@@ -231,7 +253,7 @@ fn argument_missing_from_older_cached_state_is_unknown() {
 }
 
 #[test]
-fn replacement_tables_load_and_compare_no_secret_arguments() {
+fn replacement_tables_are_loaded_completely_and_list_no_secret_arguments() {
     const SECRETS: [&str; 7] = [
         "password",
         "private_key",
@@ -242,25 +264,28 @@ fn replacement_tables_load_and_compare_no_secret_arguments() {
         "token",
     ];
     for cloud in CLOUDS {
-        let [mut whole, differences]: [Json; 2] = [cloud.replaces, cloud.replaces_by_version]
+        // `latest` describes one provider version, and `differences` how other versions deviate
+        // from it. The loaded table must contain the arguments of both.
+        let [mut latest, differences]: [Json; 2] = [cloud.replaces, cloud.replaces_by_version]
             .map(|text| serde_json::from_str(text).unwrap());
-        assert_eq!(differences["version"], whole["version"]);
+        assert_eq!(differences["version"], latest["version"]);
         for (name, arguments) in differences["types"].as_object().unwrap() {
             for (path, facts) in arguments.as_object().unwrap() {
-                if whole["types"][name][path].is_null() {
-                    whole["types"][name][path] = facts.clone();
+                if latest["types"][name][path].is_null() {
+                    latest["types"][name][path] = facts.clone();
                 }
             }
-            whole["types"][name].sort_all_objects();
+            latest["types"][name].sort_all_objects();
         }
         let table = ReplacementTable::for_type(cloud.name).unwrap();
-        let version = ProviderVersion::parse(whole["version"].as_str().unwrap());
+        let version = ProviderVersion::parse(latest["version"].as_str().unwrap());
         assert_eq!(Some(table.version()), version);
-        for (name, arguments) in whole["types"].as_object().unwrap() {
+        for (name, arguments) in latest["types"].as_object().unwrap() {
             let paths = ComparedArgument::list(Mode::Managed, name).iter();
             let paths = Vec::from_iter(paths.map(|argument| argument.path));
             assert_eq!(paths, Vec::from_iter(arguments.as_object().unwrap().keys()));
             // An argument with a secret-sounding name is only allowed if it's a Boolean (`switch`).
+            // EFS's `creation_token` is only a name.
             let is_secret = |path: &&&str| {
                 **path != "creation_token" && SECRETS.iter().any(|word| path.ends_with(word))
             };
@@ -276,8 +301,10 @@ fn replacement_tables_load_and_compare_no_secret_arguments() {
     }
 }
 
+/// Cached state stores these strings. `=` starts the hash of a plain value, and `/` the hash of the
+/// last segment of an ARN or path.
 #[test]
-fn stored_digests_never_change() {
+fn cached_value_digests_are_stable_across_releases() {
     let texts = [
         "eu-west-1a",
         "arn:aws:iam::111122223333:role/Deploy",

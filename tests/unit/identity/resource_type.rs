@@ -6,19 +6,25 @@ use gantrycd_identity::object_noun;
 #[test]
 fn each_type_has_a_singular_noun() {
     for (resource_type, noun) in [
+        // By default, the noun is the last word of the type.
         ("aws_s3_bucket", "bucket"),
         ("aws_kms_alias", "alias"),
+        // The provider tables define these nouns.
         ("aws_security_group", "security group"),
         ("aws_s3_bucket_ownership_controls", "ownership rule"),
         ("aws_backup_region_settings", "setting"),
+        // A last word that contains a digit isn't used.
         ("aws_datasync_location_s3", "object"),
+        // An unlisted type can inherit a noun by its suffix.
         ("google_new_iam_member", "grant"),
+        // A plural isn't used either.
         ("other_things", "object"),
     ] {
         assert_eq!(object_noun(resource_type), noun);
     }
-    for (name, row) in load_all_rows() {
-        let noun = row.noun.unwrap_or_default();
+    // No noun in the tables is a plural, although a few singulars end in `s`.
+    for (name, entry) in load_all_rows() {
+        let noun = entry.noun.unwrap_or_default();
         let is_singular = ["address", "analysis", "bus"]
             .iter()
             .any(|it| noun.ends_with(it));
@@ -26,10 +32,13 @@ fn each_type_has_a_singular_noun() {
     }
 }
 
-/// A conflict over a whole object uses the type's noun. A rule only needs its own if the conflict
-/// is over one part, such as a listener's port.
+/// An overlap rule describes how two resources conflict. A conflict over a whole object uses the
+/// type's noun, so a rule only needs its own if the conflict is over one part, such as a listener's
+/// port.
 #[test]
 fn cloud_overlap_rules_define_nouns_only_for_parts_of_an_object() {
+    // Leave out the rules for lists, whose noun names an entry, and those from provider files,
+    // which list their types.
     let rules =
         load_all_rules().filter(|rule| rule.list.is_none() && rule.types.names().is_empty());
     let mut nouns = Vec::from_iter(rules.filter_map(|rule| rule.noun));

@@ -1,4 +1,6 @@
-//! Tests that an ignore comment takes precedence over the identity stored in cached state.
+//! Tests that an ignore comment takes precedence over the identity stored in cached state (an
+//! inventory). The rules that decide a resource's identity are tried in order: here first
+//! `comment`, and then `inventory`.
 
 use gantrycd_identity::{
     Address, IdOrigin, Identity, NoIdentity, RowAttributes, RuleInput, StateRow,
@@ -16,9 +18,10 @@ fn ignore_comment_overrides_the_identity_in_cached_state() {
     };
     // Takes whether the block has an ignore comment, and the cached identity or the reason why
     // there is none. Returns the names of the rules that ran, and their result.
-    let outcome = |is_ignored, verdict| {
-        let input = RuleInput::from_inventory(&row, is_ignored, verdict);
+    let outcome = |is_ignored, cached| {
+        let input = RuleInput::from_inventory(&row, is_ignored, cached);
         let trace = input.trace();
+        // Tracing the rules must give the same result as just running them.
         let result = format!("{:?}", input.identity());
         assert_eq!(format!("{:?}", trace.result), result);
         let names = trace
@@ -32,16 +35,21 @@ fn ignore_comment_overrides_the_identity_in_cached_state() {
             .map_err(|it| it.name());
         (names.join(" "), decision)
     };
-    let comment = Err(NoIdentity::OptedOutByComment.name());
+    let opted_out = Err(NoIdentity::OptedOutByComment.name());
     assert_eq!(
         outcome(true, Ok(&identity)),
-        ("comment".to_owned(), comment)
+        ("comment".to_owned(), opted_out)
     );
-    let both = "comment inventory".to_owned();
+    let both_rules = "comment inventory".to_owned();
     assert_eq!(
         outcome(false, Ok(&identity)),
-        (both.clone(), Ok("net/a".to_owned()))
+        (both_rules.clone(), Ok("net/a".to_owned()))
     );
+    // Cached state can also record why there is no identity, here because the ARN is another
+    // object's.
     let foreign = NoIdentity::ForeignArn("x".into());
-    assert_eq!(outcome(false, Err(&foreign)), (both, Err("foreign-arn")));
+    assert_eq!(
+        outcome(false, Err(&foreign)),
+        (both_rules, Err("foreign-arn"))
+    );
 }

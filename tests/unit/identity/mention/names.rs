@@ -4,12 +4,14 @@
 use gantrycd_identity::IdHash;
 use gantrycd_identity::internals::Name;
 
+/// Returns the hash of the normalized name in `text`, or `None` if it doesn't name an object.
 fn hash(text: &str) -> Option<IdHash> {
     Name::find(text).map(|name| name.id)
 }
 
+/// Each case is a normalized name, and other spellings that must be reduced to it.
 #[test]
-fn all_spellings_of_a_name_have_the_same_hash() {
+fn different_spellings_of_a_host_or_bucket_name_have_the_same_hash() {
     for (name, spellings) in [
         (
             "web-12.eu-west-1.elb.amazonaws.com",
@@ -48,27 +50,37 @@ fn all_spellings_of_a_name_have_the_same_hash() {
         ("projects/_/buckets/logs", &["gs://logs/a.zip"]),
     ] {
         for spelling in spellings {
-            assert_eq!(hash(spelling), Some(IdHash::new(name, false)), "{spelling}");
+            let is_regional = false;
+            assert_eq!(
+                hash(spelling),
+                Some(IdHash::new(name, is_regional)),
+                "{spelling}"
+            );
         }
     }
 }
 
 #[test]
-fn personal_emails_service_hosts_and_patterns_are_not_treated_as_names() {
+fn string_that_names_no_single_cloud_object_is_not_hashed() {
     for text in [
+        // People, and a service account that no longer exists.
         "al@shop.example",
         "user:al@shop.example",
         "al@mail.cloudfront.net",
         "deleted:serviceAccount:api@shop-1.iam.gserviceaccount.com?uid=1",
+        // AWS services rather than objects.
         "ec2.amazonaws.com",
         "monitoring.rds.amazonaws.com",
         "com.amazonaws.eu-west-1.s3",
+        // A pattern, a host in another domain, and prose.
         "*.cloudfront.net",
         "d1.cloudfront.net.shop.example",
         "see https://d1.cloudfront.net",
+        // The name of the repository, queue or bucket is missing or unknown.
         "111122223333.dkr.ecr.eu-west-1.amazonaws.com",
         "https://sqs.eu-west-1.amazonaws.com/111122223333/",
         "s3://${bucket}/a",
+        // An IP range.
         "10.0.0.0/16",
     ] {
         assert_eq!(hash(text), None, "{text}");

@@ -8,25 +8,32 @@ use gantrycd_identity::mention::PlainName;
 #[test]
 fn names_are_classified_by_how_distinctive_they_are() {
     for (text, shape) in [
+        // Unrelated objects often share this name.
         ("Default", Some(NameShape::Common)),
         ("orders", Some(NameShape::Word)),
         ("PAY_PER_REQUEST", Some(NameShape::Word)),
+        // A run of at least six uppercase letters or digits.
         ("PABCDEF", Some(NameShape::Code)),
         ("1234567", Some(NameShape::Code)),
+        // A name with separators, or a private IP address.
         ("eu-west-1", Some(NameShape::Compound)),
         ("10.0.1.5", Some(NameShape::Compound)),
+        // A public IP address, or a name with a random-looking part.
         ("203.0.113.5/32", Some(NameShape::Random)),
         ("eu-west-1:0a1b2c3d-0000", Some(NameShape::Random)),
+        // Settings, prose and patterns.
         ("443", None),
         ("10.0.0.0/16", None),
         ("1.2.3", None),
         ("Enabled", None),
         ("two words", None),
         ("orders-*", None),
+        // These may contain personal data or a secret, such as the token in a webhook's path.
         ("al@shop.example", None),
         ("https://al:pw@shop.example", None),
         ("https://shop.example/hooks/Winter2024", None),
         ("http://hooks:8080/Winter2024", None),
+        // A timestamp, and an object that no stack manages.
         ("2024-01-01T00:00:00Z", None),
         ("arn:aws:iam::aws:policy/ReadOnlyAccess", None),
     ] {
@@ -35,10 +42,11 @@ fn names_are_classified_by_how_distinctive_they_are() {
 }
 
 #[test]
-fn the_stored_hash_is_stable_and_ignores_the_spelling() {
+fn name_hash_is_the_same_across_spellings_and_releases() {
     let hash = |text| PlainName::find(text).unwrap().id.to_string();
     for text in ["Shop.example.", "https://shop.example/", "shop.example:443"] {
         assert_eq!(hash(text), hash("shop.example"), "{text}");
     }
+    // Cached state stores this hash, so it must never change.
     assert_eq!(hash("/shop/db"), "4818ed0ed62fd57c");
 }

@@ -12,6 +12,7 @@ use crate::identity::tables::list_types;
 fn every_entry_in_the_reference_table_can_be_loaded() {
     let path = paths::repository().join("src/identity/mention/references.json");
     let text = fs::read_to_string(path).unwrap();
+    // Make sure that the loop below really covers the table.
     assert!(list_types(&text).count() > 1000);
     for name in list_types(&text) {
         assert!(REFERENCE_TABLE.find(name).is_some(), "{name}");

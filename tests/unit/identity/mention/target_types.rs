@@ -1,33 +1,46 @@
-//! Tests for rating how well a resource type fits an attribute that refers to an object by name.
-//! The attribute's targets are either a list of types, in which `*` allows others too, or are
-//! guessed from the last words of its key.
+//! Tests for rating how well a resource type fits an attribute that refers to an object by name. A
+//! role and a bucket can both be called `deploy`, so the attribute has to narrow it down. Its
+//! target types are either listed explicitly, or guessed from the last words of its name.
 
 use gantrycd_identity::mention::{Fit, KeyMeaning, TargetTypes, TypeWords};
 
 #[test]
-fn resource_type_is_matched_by_listed_types_or_by_the_last_words_of_the_key() {
-    let by_key = |key| TargetTypes::to_nouns(&KeyMeaning::find(key));
-    let key = TargetTypes::to_types(&["aws_kms_key"]);
+fn resource_type_is_rated_by_how_well_it_fits_the_referring_attribute() {
+    let guessed_from = |attribute| TargetTypes::to_nouns(&KeyMeaning::find(attribute));
+    let only_kms_keys = TargetTypes::to_types(&["aws_kms_key"]);
     for (target_types, resource_type, fit) in [
-        (key, "aws_kms_key", Fit::Type),
-        (key, "aws_kms_alias", Fit::Type),
-        (key, "aws_key_pair", Fit::Excluded),
+        (only_kms_keys, "aws_kms_key", Fit::Type),
+        // An alias stands in for its key.
+        (only_kms_keys, "aws_kms_alias", Fit::Type),
+        (only_kms_keys, "aws_key_pair", Fit::Excluded),
+        // `*` allows other types too, so this one is neither a match nor excluded.
         (
             TargetTypes::to_types(&["aws_lb", "*"]),
             "aws_elb",
             Fit::None,
         ),
-        (by_key("ORDERS_TABLE"), "aws_dynamodb_table", Fit::LastWord),
-        (by_key("LogGroup"), "x_log_group_v2", Fit::LastTwoWords),
-        (by_key("LogGroup"), "aws_security_group", Fit::None),
-        (by_key("DB_USER"), "aws_iam_user", Fit::None),
+        (
+            guessed_from("ORDERS_TABLE"),
+            "aws_dynamodb_table",
+            Fit::LastWord,
+        ),
+        // A version suffix is ignored.
+        (
+            guessed_from("LogGroup"),
+            "x_log_group_v2",
+            Fit::LastTwoWords,
+        ),
+        // `group` and `user` are too vague to match on their own.
+        (guessed_from("LogGroup"), "aws_security_group", Fit::None),
+        (guessed_from("DB_USER"), "aws_iam_user", Fit::None),
     ] {
         assert_eq!(target_types.fit(TypeWords::new(resource_type)), fit);
+        // The targets survive a round trip through their stored form.
         assert_eq!(
             TargetTypes::parse(&target_types.to_string()),
             Some(target_types)
         );
     }
     // The stored form lists a hash of each type in hexadecimal.
-    assert_eq!(key.to_string(), "2211,");
+    assert_eq!(only_kms_keys.to_string(), "2211,");
 }

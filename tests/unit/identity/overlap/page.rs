@@ -1,6 +1,11 @@
 //! Generates `docs/reference/types.md`, which lists what is compared for each resource type, and
-//! tests that the committed page is up to date. Set `GANTRYCD_REGENERATE=1` to rewrite it. The
-//! introduction below explains slots, lists and parents, the kinds of overlap rules.
+//! tests that the committed page is up to date. Set `GANTRYCD_REGENERATE=1` to rewrite it. Two more
+//! tests check that the overlap rules behind the page are consistent.
+//!
+//! Overlap rules describe how different resources conflict. A *slot* fits only one resource, such
+//! as a bucket's policy. A *list* is managed by one resource, which removes any *child* that
+//! another adds. A *parent*, such as a DNS zone, can't be destroyed without affecting its
+//! *content*.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -49,34 +54,40 @@ and the rest were written by a language model from its knowledge of the provider
 ";
 
 #[test]
-fn the_page_of_types_is_up_to_date() {
+fn generated_reference_page_of_resource_types_is_up_to_date() {
     let mut page = INTRODUCTION.to_owned();
     for provider in ProviderRules::built_in() {
         _ = write!(page, "\n## {}\n\n", provider.name);
         page += "| type | new ID | slot | list | parent | survives | import ID |\n\
                  |---|---|---|---|---|---|---|\n";
-        let general = ResourceType::find(provider.name);
-        if !general.keys.rules.is_empty() || general.import.is_some() {
-            page += &describe_type("*", general);
+        // Looking up the provider's own name yields the entry that all of its types inherit.
+        let provider_defaults = ResourceType::find(provider.name);
+        if !provider_defaults.keys.rules.is_empty() || provider_defaults.import.is_some() {
+            page += &describe_type("*", provider_defaults);
         }
-        let mut rows = Vec::from_iter(load_all_rows());
-        rows.extend(types_with_generated_form().map(|name| (name, ResourceType::find(name))));
-        rows.retain(|(name, row)| {
+        let mut entries = Vec::from_iter(load_all_rows());
+        entries.extend(types_with_generated_form().map(|name| (name, ResourceType::find(name))));
+        // List only this provider's types, and only those with something to show.
+        entries.retain(|(name, entry)| {
             ProviderRules::for_type(name).name == provider.name
-                && (row.has_predictable_id()
-                    || own_rules(name, row).next().is_some()
-                    || row.second_resource.is_some()
-                    || has_own_import(row, general)
-                    || !describe_deletion(&row.deletion).is_empty())
+                && (entry.has_predictable_id()
+                    || own_rules(name, entry).next().is_some()
+                    || entry.second_resource.is_some()
+                    || has_own_import(entry, provider_defaults)
+                    || !describe_deletion(&entry.deletion).is_empty())
         });
-        rows.sort_by_key(|(name, _)| *name);
-        rows.dedup_by_key(|(name, _)| *name);
-        page.extend(rows.iter().map(|(name, row)| describe_type(name, row)));
+        entries.sort_by_key(|(name, _)| *name);
+        entries.dedup_by_key(|(name, _)| *name);
+        page.extend(
+            entries
+                .iter()
+                .map(|(name, entry)| describe_type(name, entry)),
+        );
     }
     page += "\n## Types without a cloud object\n\n| type | import ID |\n|---|---|\n";
-    let rows = load_all_rows().filter(|(name, _)| is_type_without_objects(name));
-    for (name, row) in BTreeMap::from_iter(rows) {
-        _ = writeln!(page, "| `{name}` | {} |", describe_import(row));
+    let entries = load_all_rows().filter(|(name, _)| is_type_without_objects(name));
+    for (name, entry) in BTreeMap::from_iter(entries) {
+        _ = writeln!(page, "| `{name}` | {} |", describe_import(entry));
     }
     page += &describe_import_effects();
     let path = paths::repository().join("docs/reference/types.md");
@@ -100,33 +111,38 @@ fn list_and_parent_rules_have_a_counterpart_with_the_same_key_shape() {
             "{rule:?}"
         );
         for other in counterparts(rule) {
-            let form = |rule: &OverlapRule| {
+            // Two keys can only be equal if they have the same number of parts, unless the parts
+            // are joined into one path.
+            let key_shape = |rule: &OverlapRule| {
                 (!rule.joins_paths).then_some((
                     rule.scope_parts.len(),
                     rule.key.len(),
                     rule.entry.len(),
                 ))
             };
-            assert_eq!(form(rule), form(other), "{rule:?}");
+            assert_eq!(key_shape(rule), key_shape(other), "{rule:?}");
         }
     }
 }
 
+/// Another provider can connect to a cluster or database server and create objects in it, which
+/// makes the server their parent.
 #[test]
-fn each_type_that_can_be_a_provider_endpoint_has_a_parent_rule() {
+fn each_cluster_or_server_type_has_a_rule_for_the_objects_that_it_hosts() {
     for name in ENDPOINT_OBJECTS.keys() {
         let mut rules = own_rules(name, ResourceType::find(name));
         assert!(rules.any(OverlapRule::is_for_host), "{name}");
     }
 }
 
-/// Returns a type's own overlap rules, leaving out those that apply to all types.
-fn own_rules(name: &str, row: &ResourceType) -> impl Iterator<Item = &'static OverlapRule> {
-    let rules = row
+/// Returns a type's own overlap rules, leaving out those that apply to all types and those that are
+/// derived from an IP range rule.
+fn own_rules(name: &str, entry: &ResourceType) -> impl Iterator<Item = &'static OverlapRule> {
+    let rules = entry
         .keys
         .rules
         .iter()
-        .chain(&row.keys.readers)
+        .chain(&entry.keys.readers)
         .map(|id| id.rule());
     rules.filter(move |rule| *rule.resource_type == *name && !rule.is_for_larger_ranges())
 }
@@ -137,11 +153,12 @@ fn counterparts(rule: &OverlapRule) -> impl Iterator<Item = &'static OverlapRule
 }
 
 /// Renders a type's row in the table. The name `*` stands for all types of a provider.
-fn describe_type(name: &str, row: &ResourceType) -> String {
+fn describe_type(name: &str, entry: &ResourceType) -> String {
+    // Renders the cell for the rules with these roles.
     let cell = |roles: &[OverlapRole]| {
-        let rules = own_rules(name, row).filter(|rule| roles.contains(&rule.role));
+        let rules = own_rules(name, entry).filter(|rule| roles.contains(&rule.role));
         let mut texts: Vec<_> = rules.map(describe_rule).collect();
-        let second = row
+        let second = entry
             .second_resource
             .filter(|_| roles.contains(&OverlapRole::Slot));
         texts.extend(second.map(|second| match second {
@@ -158,12 +175,16 @@ fn describe_type(name: &str, row: &ResourceType) -> String {
         } else {
             format!("`{name}`")
         },
-        if row.has_predictable_id() { "yes" } else { "" },
+        if entry.has_predictable_id() {
+            "yes"
+        } else {
+            ""
+        },
         cell(&[OverlapRole::Slot, OverlapRole::Reader]),
         cell(&[OverlapRole::List, OverlapRole::Child]),
         cell(&[OverlapRole::Parent, OverlapRole::Content]),
-        describe_deletion(&row.deletion),
-        describe_import(row),
+        describe_deletion(&entry.deletion),
+        describe_import(entry),
     )
 }
 
@@ -191,14 +212,14 @@ fn describe_form(form: &IdForm) -> String {
     parts.collect::<String>() + form.end
 }
 
-/// Whether a type's import ID differs from `general`, the default for its provider.
-fn has_own_import(row: &ResourceType, general: &ResourceType) -> bool {
-    describe_import(row) != describe_import(general)
+/// Whether a type's import ID differs from its provider's default.
+fn has_own_import(entry: &ResourceType, provider_defaults: &ResourceType) -> bool {
+    describe_import(entry) != describe_import(provider_defaults)
 }
 
 /// Renders the "import ID" cell.
-fn describe_import(row: &ResourceType) -> String {
-    let Some(rule) = &row.import else {
+fn describe_import(entry: &ResourceType) -> String {
+    let Some(rule) = &entry.import else {
         return String::new();
     };
     let mut text = match rule.form() {
@@ -229,10 +250,12 @@ const IMPORT_EFFECTS: &str = indoc! {"
 
 /// Renders the section on arguments that an import doesn't read.
 fn describe_import_effects() -> String {
-    let written = load_all_rows().map(|(name, _)| name);
+    let handwritten_types = load_all_rows().map(|(name, _)| name);
     let mut table = IMPORT_EFFECTS.to_owned();
-    for name in BTreeSet::from_iter(types_with_import_effects().chain(written)) {
+    for name in BTreeSet::from_iter(types_with_import_effects().chain(handwritten_types)) {
         let effects = ImportEffects::find(name);
+        // List a type if its import was tested (`run`), or if it has arguments that an import
+        // doesn't read.
         let Some(effects) = effects.filter(|it| it.run || it.unread().next().is_some()) else {
             continue;
         };
@@ -294,6 +317,7 @@ fn describe_rule(rule: &OverlapRule) -> String {
         OverlapRole::Content if &*rule.resource_type == "*" && rule.types.names().is_empty() => {
             "inside any parent whose ID is a prefix of its own".to_owned()
         }
+        // A long list of parent types wouldn't fit in the cell.
         OverlapRole::Content => format!(
             "inside {}",
             Some(&*owners)

@@ -18,6 +18,8 @@ fn child_types_of_an_inline_list_come_from_the_same_provider() {
     }
 }
 
+/// A stable ID identifies a rule across releases. The role is the part that the resource plays in a
+/// conflict, such as list or child.
 #[test]
 fn every_stable_rule_id_resolves_to_a_rule_of_the_same_type_and_role() {
     for id in TABLES.iter().flat_map(|table| table.load_rules()) {

@@ -10,46 +10,54 @@ use gantrycd_identity::{Mode, ResourceType, TableSummary};
 use gantrycd_support::paths;
 
 /// Calls `names` for every resource type, and returns the results sorted and deduplicated.
-fn collect<I: IntoIterator<Item = &'static str>>(
+fn from_all_types<I: IntoIterator<Item = &'static str>>(
     names: impl Fn(&'static ResourceType) -> I,
 ) -> Vec<&'static str> {
-    let all = load_all_rows().flat_map(|(_, row)| names(row));
+    let all = load_all_rows().flat_map(|(_, entry)| names(entry));
     Vec::from_iter(BTreeSet::from_iter(all))
 }
 
 /// Returns the paths of the attributes that a type's rules read from the state.
-fn list_paths(row: &'static ResourceType) -> Vec<&'static str> {
-    let mut paths = row.names.clone();
-    paths.extend(row.keys.stored_attributes(Mode::Managed));
-    paths.extend(row.keys.stored_attributes(Mode::Data));
-    paths.extend(row.import.iter().flat_map(|rule| rule.attributes()));
-    paths.extend(&row.passed_values);
-    paths.extend(row.secret_if.map(|(argument, _)| argument));
-    paths.extend(row.parts.iter().map(|part| part.attribute()));
+fn attribute_paths(entry: &'static ResourceType) -> Vec<&'static str> {
+    let mut paths = entry.names.clone();
+    paths.extend(entry.keys.stored_attributes(Mode::Managed));
+    paths.extend(entry.keys.stored_attributes(Mode::Data));
+    paths.extend(entry.import.iter().flat_map(|rule| rule.attributes()));
+    paths.extend(&entry.passed_values);
+    paths.extend(entry.secret_if.map(|(argument, _)| argument));
+    paths.extend(entry.parts.iter().map(|part| part.attribute()));
     paths
 }
 
+/// Builds the summary from the tables. [`TableSummary`] documents each field.
 fn summarize() -> TableSummary {
-    let mut paths = BTreeSet::from_iter(collect(list_paths));
+    let mut paths = BTreeSet::from_iter(from_all_types(attribute_paths));
+    // Add the attributes that hold the network address of a cluster or database server.
     paths.extend(ENDPOINT_OBJECTS.values().flat_map(|it| it.addresses()));
     TableSummary {
-        id_attributes: collect(|row| row.id_source(Mode::Managed).attributes().to_vec()),
-        further_id_attributes: collect(|row| row.further_ids.keys().copied().chain(row.data_arn)),
-        paths: Vec::from_iter(paths),
-        search_attributes: collect(|row| row.search.iter().flat_map(|it| it.attributes())),
-        tag_maps: collect(|row| {
-            let asked = row.search.as_ref().and_then(|it| it.tags_argument);
-            let scheme = row.tag_scheme();
-            [scheme.all, Some(scheme.own), asked].into_iter().flatten()
+        id_attributes: from_all_types(|entry| entry.id_source(Mode::Managed).attributes().to_vec()),
+        further_id_attributes: from_all_types(|entry| {
+            entry.further_ids.keys().copied().chain(entry.data_arn)
         }),
-        tag_keys: collect(|row| row.tag_scheme().keys()),
-        short_id_prefixes: collect(|row| row.short_id),
-        parent_types: collect(|row| find_parent(row).map(|(parent, _)| parent)),
+        paths: Vec::from_iter(paths),
+        search_attributes: from_all_types(|entry| {
+            entry.search.iter().flat_map(|it| it.attributes())
+        }),
+        tag_maps: from_all_types(|entry| {
+            let lookup_tags = entry.search.as_ref().and_then(|it| it.tags_argument);
+            let scheme = entry.tag_scheme();
+            [scheme.all, Some(scheme.own), lookup_tags]
+                .into_iter()
+                .flatten()
+        }),
+        tag_keys: from_all_types(|entry| entry.tag_scheme().keys()),
+        short_id_prefixes: from_all_types(|entry| entry.short_id),
+        parent_types: from_all_types(|entry| find_parent(entry).map(|(parent, _)| parent)),
     }
 }
 
 #[test]
-fn the_summary_of_the_tables_is_current() {
+fn committed_summary_json_matches_the_provider_tables() {
     let path = paths::repository().join("src/identity/tables/summary.json");
     let text = serde_json::to_string_pretty(&summarize()).unwrap() + "\n";
     if env::var_os("GANTRYCD_REGENERATE").is_some() {

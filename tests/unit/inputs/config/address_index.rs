@@ -16,9 +16,11 @@ fn lookup_finds_entries_with_the_same_instance_key_or_no_key() {
     index.insert(&[("m", None)], 1000);
     index.insert(&[("m", None), ("other", None)], 1001);
     let find = |address| index.find(&Address::parse(address).unwrap());
+    // An entry without an instance key covers every instance.
     assert_eq!(find(r#"module.m[7].aws_s3_bucket.b["k"]"#), [7, 1000]);
     assert_eq!(find("module.m.aws_s3_bucket.other"), [1000, 1001]);
-    assert_eq!(find("aws_s3_bucket.b"), [0; 0]);
-    // Here a missing key is a wildcard, so everything but `other` matches.
+    assert!(find("aws_s3_bucket.b").is_empty());
+    // `find_matching` also treats a missing key in the query as a wildcard, so it finds entries 0
+    // to 1000, which is everything but `other`.
     assert_eq!(index.find_matching(&[("m", None), ("b", None)]).len(), 1001);
 }

@@ -8,7 +8,7 @@ use gantrycd_base::text::Source;
 use gantrycd_inputs::config::ConfigFile;
 use indoc::indoc;
 
-fn file(name: &str, text: &str) -> ConfigFile {
+fn parse(name: &str, text: &str) -> ConfigFile {
     ConfigFile::parse(Path::new(name).into(), Source::new(text))
 }
 
@@ -28,25 +28,26 @@ fn dropped_bodies_are_parsed_again() {
         ),
         ("a.tf.json", r#"{"locals": [{"a": 1}, {"a": 1}]}"#),
     ] {
-        let file = file(name, text);
-        let read = || file.block_ids().map(|id| file.body(id));
-        let first: Vec<_> = read().collect();
-        let same = read().zip(&first).all(|(a, b)| Arc::ptr_eq(&a, b));
-        assert!(same, "{name}: bodies are parsed once");
-        let gone = Arc::downgrade(&first[0]);
+        let file = parse(name, text);
+        let bodies = || file.block_ids().map(|id| file.body(id));
+        let held_bodies: Vec<_> = bodies().collect();
+        let is_reused = bodies().zip(&held_bodies).all(|(a, b)| Arc::ptr_eq(&a, b));
+        assert!(is_reused, "{name}: bodies are parsed once");
+        let weak = Arc::downgrade(&held_bodies[0]);
         file.drop_bodies();
-        assert!(gone.upgrade().is_some(), "{name}: it is still in use");
-        drop(first);
-        assert!(gone.upgrade().is_none(), "{name}");
-        for body in read() {
+        assert!(weak.upgrade().is_some(), "{name}: it is still in use");
+        drop(held_bodies);
+        assert!(weak.upgrade().is_none(), "{name}");
+        for body in bodies() {
             assert!(body.attribute("a").is_some(), "{name}");
         }
     }
+    // A variable file has no blocks, so its top-level body is what gets cached.
     for (name, text) in [("a.tfvars", "a = 1\n"), ("a.tfvars.json", r#"{"a": 1}"#)] {
-        let file = file(name, text);
-        let gone = Arc::downgrade(&file.top_level());
+        let file = parse(name, text);
+        let weak = Arc::downgrade(&file.top_level());
         file.drop_bodies();
-        assert!(gone.upgrade().is_none(), "{name}");
+        assert!(weak.upgrade().is_none(), "{name}");
         assert!(file.top_level().attribute("a").is_some(), "{name}");
     }
 }
@@ -58,7 +59,7 @@ fn parse_body_uncached_does_not_keep_the_body() {
           a = 1
         }
     "};
-    let file = file("a.tf", text);
-    let gone = Arc::downgrade(&file.parse_body_uncached(file.block_ids().next().unwrap()));
-    assert!(gone.upgrade().is_none());
+    let file = parse("a.tf", text);
+    let weak = Arc::downgrade(&file.parse_body_uncached(file.block_ids().next().unwrap()));
+    assert!(weak.upgrade().is_none());
 }

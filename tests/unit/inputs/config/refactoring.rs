@@ -41,7 +41,7 @@ fn endpoint(text: &str) -> Option<MoveEndpoint> {
 }
 
 /// Parses the address of a module instance, such as `module.m[0]`.
-fn path(text: &str) -> ModulePath {
+fn module_path(text: &str) -> ModulePath {
     match text {
         "" => ModulePath::default(),
         text => Address::parse(&format!("{text}.x.y")).unwrap().module,
@@ -51,7 +51,7 @@ fn path(text: &str) -> ModulePath {
 /// Returns where a `moved` block in `block_module` moves `address`, or `None` if it doesn't apply.
 fn address_after_move(block_module: &str, from: &str, to: &str, address: &str) -> Option<String> {
     let address = Address::parse(address).unwrap_or_else(|| panic!("{address}"));
-    let to = moved(from, to).apply(&path(block_module), &address)?;
+    let to = moved(from, to).apply(&module_path(block_module), &address)?;
     Some(to.to_string())
 }
 
@@ -217,12 +217,15 @@ fn moved_blocks_do_not_change_other_addresses() {
     }
 }
 
+/// Each case is the block's `from`, its module, and an address. The first list is covered by the
+/// block, and the second isn't.
 #[test]
 fn removed_block_without_a_key_covers_all_instances() {
     let covers = |from: &str, block_module: &str, address: &str| {
-        endpoint(from)
-            .unwrap()
-            .covers(&path(block_module), &Address::parse(address).unwrap())
+        endpoint(from).unwrap().covers(
+            &module_path(block_module),
+            &Address::parse(address).unwrap(),
+        )
     };
     for (from, block_module, address) in [
         ("x.a", "", "x.a"),
@@ -252,10 +255,11 @@ fn removed_block_without_a_key_covers_all_instances() {
     }
 }
 
+/// Each case is the block's `to`, its module, and the absolute address that it imports to.
 #[test]
 fn import_target_must_be_a_literal_resource_instance_address() {
-    let named = |text: &str, block_module: &str| {
-        let address = endpoint(text)?.instance_address(&path(block_module))?;
+    let import_target = |text: &str, block_module: &str| {
+        let address = endpoint(text)?.instance_address(&module_path(block_module))?;
         Some(address.to_string())
     };
     for (text, block_module, expected) in [
@@ -268,6 +272,7 @@ fn import_target_must_be_a_literal_resource_instance_address() {
             Some(r#"module.m["k"].module.o[0].x.a"#),
         ),
         ("x.a", "module.i[1]", Some("module.i[1].x.a")),
+        // A module can't be imported.
         ("module.m", "", None),
         // The key isn't a literal.
         ("x.a[each.key]", "", None),
@@ -284,12 +289,16 @@ fn import_target_must_be_a_literal_resource_instance_address() {
         (r#""x.a""#, "", None),
         ("f(x)", "", None),
     ] {
-        assert_eq!(named(text, block_module).as_deref(), expected, "{text}");
+        assert_eq!(
+            import_target(text, block_module).as_deref(),
+            expected,
+            "{text}"
+        );
     }
 }
 
 #[test]
-fn a_key_that_is_not_a_literal_can_match_any_instance() {
+fn import_target_with_a_computed_key_may_match_any_instance() {
     let expression = |text: &str| {
         let block = block(
             "main.tf",
@@ -318,6 +327,7 @@ fn a_key_that_is_not_a_literal_can_match_any_instance() {
         let covers = endpoint.covers(&ModulePath::default(), &address);
         assert_eq!(covers, expected, "{text} {address}");
     }
+    // An address can't have two keys in a row.
     for text in ["x.a[each.key][0]", "x.a[0][each.key]"] {
         assert_eq!(
             MoveEndpoint::from_expression_any_key(&expression(text)),
@@ -338,21 +348,31 @@ fn moved_block_in_json_syntax_reads_addresses_from_strings() {
 
 #[test]
 fn chained_and_nested_moves_are_ordered_as_in_terraform() {
-    // Whether move `a` is applied after move `b`. Each is a pair of `from` and `to`.
-    let after = |a: (&str, &str), b: (&str, &str)| {
+    // Whether move `a` is applied after move `b`. Each is a pair of `from` and `to`. `scope` takes
+    // the path of the module that contains the block, here the root.
+    let runs_after = |a: (&str, &str), b: (&str, &str)| {
         moved(a.0, a.1)
             .scope(&[])
             .runs_after(&moved(b.0, b.1).scope(&[]))
     };
-    assert!(after(("x.b", "x.c"), ("x.a", "x.b")));
-    assert!(!after(("x.a", "x.b"), ("x.b", "x.c")));
-    assert!(after(("x.b[0]", "x.c"), ("x.a", "x.b[0]")));
-    assert!(!after(("x.b[0]", "x.c"), ("x.a", "x.b[1]")));
-    assert!(after(("module.n.x.a", "x.a"), ("module.m", "module.n")));
-    assert!(after(("module.m", "module.n"), ("module.m.x.a", "x.a")));
-    let inner = |module: &str| moved("x.a", "x.b").scope(&[module.into()]);
-    let outer = moved("module.i", "module.j").scope(&[]);
-    assert!(inner("j").runs_after(&outer));
-    assert!(!outer.runs_after(&inner("j")));
-    assert!(!inner("k").runs_after(&outer));
+    // A move runs after the one that moves something to its source.
+    assert!(runs_after(("x.b", "x.c"), ("x.a", "x.b")));
+    assert!(!runs_after(("x.a", "x.b"), ("x.b", "x.c")));
+    assert!(runs_after(("x.b[0]", "x.c"), ("x.a", "x.b[0]")));
+    assert!(!runs_after(("x.b[0]", "x.c"), ("x.a", "x.b[1]")));
+    assert!(runs_after(
+        ("module.n.x.a", "x.a"),
+        ("module.m", "module.n")
+    ));
+    // A resource leaves a module before the module is renamed.
+    assert!(runs_after(
+        ("module.m", "module.n"),
+        ("module.m.x.a", "x.a")
+    ));
+    // A block inside a module runs after that module has moved to its new name.
+    let move_inside = |module: &str| moved("x.a", "x.b").scope(&[module.into()]);
+    let module_rename = moved("module.i", "module.j").scope(&[]);
+    assert!(move_inside("j").runs_after(&module_rename));
+    assert!(!module_rename.runs_after(&move_inside("j")));
+    assert!(!move_inside("k").runs_after(&module_rename));
 }

@@ -16,7 +16,7 @@ fn read(json: &[u8]) -> Option<GithubCache> {
 }
 
 #[test]
-fn a_missing_scope_is_unknown_and_an_empty_scope_has_no_variables() {
+fn cache_distinguishes_an_unfetched_environment_from_an_unset_variable() {
     let now = UNIX_EPOCH + Duration::from_secs(1_766_000_000);
     let environment = |name: &str| SettingScope::Environment(name.to_owned());
     let mut cache = GithubCache::new("acme/infra");
@@ -31,6 +31,7 @@ fn a_missing_scope_is_unknown_and_an_empty_scope_has_no_variables() {
     assert_eq!(production.value("Realm"), Some("live"));
     assert_eq!(production.value("REGION"), None);
     assert_eq!(production.read_at(), now);
+    // The repository was fetched and has no variables, whereas nothing is known about `staging`.
     let repository = cache.scope(&SettingScope::Repository).unwrap();
     assert_eq!(repository.value("REALM"), None);
     assert_eq!(cache.scope(&environment("staging")), None);
@@ -42,6 +43,7 @@ fn a_damaged_cache_is_ignored() {
         "",
         "{}",
         "[1]",
+        // The only supported version is 1.
         r#"{"version": 2, "repository": "a/b", "scopes": []}"#,
     ] {
         assert_eq!(read(json.as_bytes()), None, "{json}");

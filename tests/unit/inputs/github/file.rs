@@ -1,4 +1,5 @@
-//! Tests for parsing the GitHub settings file, in both HCL and YAML.
+//! Tests for parsing the GitHub settings file, which declares a repository's environments and
+//! Actions variables in HCL or YAML.
 
 mod path;
 
@@ -23,7 +24,7 @@ fn text_at<'f>(file: &'f SettingsFile, path: &str) -> &'f str {
     file.file.source().slice(location.span)
 }
 
-const HCL_BLOCK: &str = indoc! {r#"
+const HCL_SETTINGS: &str = indoc! {r#"
     environments {
       prune = true
       items = [
@@ -43,7 +44,9 @@ const HCL_BLOCK: &str = indoc! {r#"
     variables = [{ name = "AWS_REGION", value = "eu-west-1" }]
 "#};
 
-const YAML_OBJECT: &str = indoc! {r#"
+/// The same settings as [`HCL_SETTINGS`], plus `labels`, which belongs to another tool and is
+/// ignored.
+const YAML_SETTINGS: &str = indoc! {r#"
     environments:
       prune: true
       items:
@@ -114,23 +117,30 @@ fn hcl_and_yaml_files_parse_to_the_same_settings() {
             items: vec![variable("AWS_REGION", "eu-west-1")],
         }),
     };
-    for (path, text) in [("/settings.hcl", HCL_BLOCK), ("/settings.yml", YAML_OBJECT)] {
+    for (path, text) in [
+        ("/settings.hcl", HCL_SETTINGS),
+        ("/settings.yml", YAML_SETTINGS),
+    ] {
         let file = read(path, text);
         assert!(file.problems.is_empty(), "{:#?}", file.problems);
         assert_eq!(file.settings, expected, "{path}");
-        for (path, text) in [
+        // Each setting also knows where it is written.
+        for (setting, written) in [
             ("environments.0.name", "production"),
             ("environments.0.variables.1.value", "1.10"),
             ("environments.2.name", "test"),
             ("variables.0.value", "eu-west-1"),
         ] {
-            assert_eq!(text_at(&file, path), text);
+            assert_eq!(text_at(&file, setting), written);
         }
+        // This environment has no `wait_timer`, so the location is that of the whole environment.
         let object = text_at(&file, "environments.2.wait_timer");
         assert!(object.starts_with('{') && object.ends_with('}'), "{object}");
     }
 }
 
+/// A variable's value keeps its spelling, so that `1.10` doesn't become `1.1`. A YAML anchor (`&a`)
+/// or a comment must not end up in that text.
 #[test]
 fn anchors_and_comments_are_not_part_of_a_value() {
     for (path, text, expected) in [
@@ -197,7 +207,7 @@ fn invalid_environments_and_variables_are_skipped() {
 }
 
 #[test]
-fn file_without_known_sections_manages_nothing() {
+fn file_without_environments_or_variables_parses_to_empty_settings() {
     for (path, text) in [
         ("/settings.hcl", ""),
         ("/settings.yml", ""),

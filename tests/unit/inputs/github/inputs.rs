@@ -1,7 +1,9 @@
-//! Tests for the values that GitHub Actions workflows pass to a stack's input variables. The stack
-//! uses `var.realm` as its realm tag, and each possible source holds a different invalid realm,
-//! such as `own!` or `default!`. The `malformed-realm` finding therefore shows which value won, and
-//! an empty result (no finding) means that the value is unknown.
+//! Tests for the values that GitHub Actions workflows pass to a stack's input variables.
+//!
+//! Each test edits the fixture [`FILES`], whose stack uses `var.realm` as its realm tag. Every
+//! possible source of that variable holds a different value with a `!`, which is invalid in a
+//! realm. The `malformed-realm` finding therefore underlines the value that won, such as `own!` or
+//! `default!`. If the value is [`UNKNOWN`], there is no finding.
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_checks as checks;
@@ -12,7 +14,8 @@ use indoc::{formatdoc, indoc};
 
 /// A workflow that applies the stack `web` in the environment `live`, and sets `TF_VAR_realm` to
 /// the GitHub variable `OWN`. `OWN` is defined for the environments, `SHARED` for the repository,
-/// and `BOTH` at both levels.
+/// and `BOTH` at both levels. Each `#- path` line starts a file, so tests add files by replacing
+/// `#- other` or `other = 1` at the end.
 const FILES: &str = indoc! {r#"
     #- .github/settings.yml
     environments:
@@ -51,8 +54,14 @@ const CACHE: &str = indoc! {r#"
     {"version": 1, "repository": "a/b", "scopes": [
         {"environment": "live", "read_at": 0, "variables": {"CACHED": "cached!"}}]}"#};
 
+/// The expected result if nothing is underlined, because the variable's value is unknown.
+const UNKNOWN: &str = "";
+
+/// A replacement after which the workflow no longer sets `var.realm`.
+const WITHOUT_TF_VAR: (&str, &str) = ("TF_VAR_realm", "TF_VAR_other");
+
 /// Returns the text that the `malformed-realm` findings underline, separated by spaces.
-fn realms(snapshot: &Snapshot) -> String {
+fn underlined_realms(snapshot: &Snapshot) -> String {
     let findings = checks::run(snapshot, &Settings::default()).into_iter();
     let locations = findings
         .filter(|it| it.code == "malformed-realm")
@@ -67,7 +76,7 @@ fn realms(snapshot: &Snapshot) -> String {
 }
 
 /// Applies each `(old, new)` replacement once to [`FILES`], and checks which realm is underlined.
-/// An empty `expected` means that the realm is unknown.
+/// The configuration is saved with Windows line endings, which must make no difference.
 #[track_caller]
 fn check(replacements: &[(&str, &str)], expected: &str) {
     let files = replacements
@@ -77,17 +86,18 @@ fn check(replacements: &[(&str, &str)], expected: &str) {
             files.replacen(old, new, 1)
         });
     assert_eq!(
-        realms(&Fixture::windows(&files).snapshot()),
+        underlined_realms(&Fixture::windows(&files).snapshot()),
         expected,
         "{replacements:?}"
     );
 }
 
 #[test]
-fn malformed_realm_is_reported_in_the_settings_file_and_links_to_workflow_and_tag() {
+fn malformed_realm_from_a_github_variable_is_reported_in_the_settings_file() {
     check(&[], "own!");
     let snapshot = Fixture::new(FILES).snapshot();
     let finding = checks::run(&snapshot, &Settings::default()).remove(0);
+    // The finding links to the workflow and the tag, and its fix edits the underlined value.
     let related = finding.text.related.iter().map(|related| {
         snapshot
             .source(&related.location.path)
@@ -110,19 +120,22 @@ fn tf_var_is_used_only_if_its_step_certainly_applies_the_stack() {
         &[("tofu apply", "tofu plan -out=x && tofu apply x")],
         "own!",
     );
-    check(&[("tofu apply", "tofu apply x")], "");
-    check(&[("on: push", "on: workflow_call")], "");
-    check(&[("#- web/main", "  broken: ]\n#- web/main")], "");
-    for not_followed in ["cd . && tofu apply", "./apply.sh", "tofu plan"] {
-        let step = ("tofu apply", not_followed);
-        check(&[step], "");
-        check(&[step, ("TF_VAR_realm", "TF_VAR_other")], "default!");
+    // The saved plan was created elsewhere, with its own values.
+    check(&[("tofu apply", "tofu apply x")], UNKNOWN);
+    // A reusable workflow, or one with a syntax error, may run with other values.
+    check(&[("on: push", "on: workflow_call")], UNKNOWN);
+    check(&[("#- web/main", "  broken: ]\n#- web/main")], UNKNOWN);
+    // These may or may not apply the stack. That only matters for a variable that the job sets.
+    for not_a_certain_apply in ["cd . && tofu apply", "./apply.sh", "tofu plan"] {
+        let step = ("tofu apply", not_a_certain_apply);
+        check(&[step], UNKNOWN);
+        check(&[step, WITHOUT_TF_VAR], "default!");
     }
 }
 
 #[test]
 #[rustfmt::skip]
-fn an_unknown_source_hides_only_the_values_that_it_can_override() {
+fn untraceable_workflow_input_makes_only_lower_precedence_values_unknown() {
     // Each source takes precedence over the one before it. The second column is the fixture text
     // that adds the source.
     let values = [
@@ -138,6 +151,7 @@ fn an_unknown_source_hides_only_the_values_that_it_can_override() {
     // Each case is an edit to the workflow, and the number of `values`, counted from the weakest,
     // that the edit makes unknown.
     for (old, new, hidden_count) in [
+        // These can't set `var.realm` for this stack.
         (earlier, "echo IMAGE=$TAG >> $GITHUB_ENV", 0),
         (earlier, "test -f a && echo A=1 >> $GITHUB_ENV", 0),
         (earlier, r#""{\necho 'A<<END'\ncat a\necho END\necho B=1\n} >> $GITHUB_ENV""#, 0),
@@ -149,29 +163,32 @@ fn an_unknown_source_hides_only_the_values_that_it_can_override() {
         (apply, "tofu -chdir=$DIR plan -out=$PLAN -var-file=a.tfvars && tofu -chdir=$DIR apply $PLAN", 0),
         (earlier, "cd api && tofu apply $OPTIONS", 0),
         (earlier, "tofu -chdir=live/$STACK apply $OPTIONS", 0),
+        // Unknown environment variables can only override the default.
         (earlier, "cat live.env >> $GITHUB_ENV", 1),
         (earlier, r#""{\necho A=1\ncat a\n} >> $GITHUB_ENV""#, 1),
         ("run: tofu init", "with: { all: '${{ toJSON(vars) }}' }", 1),
         (apply, "source .env && tofu apply", 1),
+        // Unknown files and options can also override `terraform.tfvars`.
         (apply, "tofu apply -var-file=${{ inputs.stage }}.tfvars", 2),
         (apply, "tofu apply -var-file=missing.tfvars", 2),
         (apply, "tofu apply downloaded.plan", 2),
         ("on: push", "env: { TF_CLI_ARGS_apply: -var realm=live }", 2),
         (earlier, "./values > web/a.auto.tfvars", 2),
+        // An explicit `-var realm` overrides every file, but not `variables` in `gantrycd.hcl`.
         (earlier, "cd web && tofu apply -var realm=live", 3),
         (earlier, "tofu -chdir=$STACK apply -var realm=live", 3),
         (apply, "tofu plan -out=./p -var realm=live && tofu apply p", 3),
         (apply, "tofu workspace select live && tofu apply -var realm=live", 3),
     ] {
         for (index, (value, files)) in values.into_iter().enumerate() {
-            let expected = if index < hidden_count { "" } else { value };
-            check(&[("TF_VAR_realm", "TF_VAR_other"), (old, new), ("other = 1", files)], expected);
+            let expected = if index < hidden_count { UNKNOWN } else { value };
+            check(&[WITHOUT_TF_VAR, (old, new), ("other = 1", files)], expected);
         }
     }
 }
 
 #[test]
-fn var_files_setting_stands_in_for_a_var_file_option_with_an_unknown_path() {
+fn unknown_var_file_option_is_assumed_to_match_the_var_files_setting() {
     let var_files = (
         "other = 1",
         indoc! {r#"
@@ -179,26 +196,26 @@ fn var_files_setting_stands_in_for_a_var_file_option_with_an_unknown_path() {
             stack "web" { var_files = ["../other.tfvars"] }"#},
     );
     let option = ("tofu apply", "tofu apply -var-file=$FILE");
-    check(
-        &[("TF_VAR_realm", "TF_VAR_other"), option, var_files],
-        "default!",
-    );
+    check(&[WITHOUT_TF_VAR, option, var_files], "default!");
 }
 
 #[test]
-fn tf_var_is_unknown_if_another_command_applies_the_stack_or_may_change_it() {
+fn tf_var_is_unknown_if_an_earlier_command_may_interfere_with_the_apply() {
     for (earlier_step, expected) in [
-        ("cd web && tofu apply", ""),
+        // An earlier step may apply the same stack without the variable, or switch its Terraform
+        // workspace. `api` is another directory.
+        ("cd web && tofu apply", UNKNOWN),
         ("cd api && tofu apply", "own!"),
-        ("cd web && tofu workspace select live", ""),
+        ("cd web && tofu workspace select live", UNKNOWN),
         ("cd api && tofu workspace select live", "own!"),
     ] {
         check(&[("tofu init", earlier_step)], expected);
     }
     for (command, expected) in [
-        ("$env:TF_VAR_realm = 'live'", ""),
-        ("read -r TF_VAR_realm < file", ""),
-        (r#"export "TF_VAR_$key=$value""#, ""),
+        // The apply step's own script may overwrite the variable. Reading it is harmless.
+        ("$env:TF_VAR_realm = 'live'", UNKNOWN),
+        ("read -r TF_VAR_realm < file", UNKNOWN),
+        (r#"export "TF_VAR_$key=$value""#, UNKNOWN),
         ("echo $TF_VAR_realm ${TF_VAR_realm}", "own!"),
     ] {
         check(
@@ -211,13 +228,16 @@ fn tf_var_is_unknown_if_another_command_applies_the_stack_or_may_change_it() {
 #[test]
 fn tf_var_is_unknown_if_an_if_condition_may_exclude_its_value() {
     for (condition, expected) in [
-        ("false", ""),
-        ("${{ false }}", ""),
-        ("matrix.stage != 'test'", ""),
-        ("vars.OWN != 'own!'", ""),
+        // The condition is never true, or depends on the values that the step runs with.
+        ("false", UNKNOWN),
+        ("${{ false }}", UNKNOWN),
+        ("matrix.stage != 'test'", UNKNOWN),
+        ("vars.OWN != 'own!'", UNKNOWN),
+        // These only decide whether the step runs, not with which values.
         ("github.ref == 'refs/heads/main'", "own!"),
         ("inputs.dry_run == false", "own!"),
     ] {
+        // The condition is tried on the step, and then on the job.
         let step = format!("tofu apply\n        if: {condition}");
         check(&[("tofu apply", &step)], expected);
         check(
@@ -230,12 +250,15 @@ fn tf_var_is_unknown_if_an_if_condition_may_exclude_its_value() {
 #[test]
 fn tf_var_is_known_only_if_built_from_literals_and_known_github_variables() {
     check(&[("${{ vars.OWN }}", "literal!")], "literal!");
+    // A value built from several parts is underlined in the workflow.
     check(
         &[("${{ vars.OWN }}", "a-${{ vars.own }}")],
         "a-${{ vars.own }}",
     );
-    check(&[("vars.OWN", "secrets.OWN")], "");
-    check(&[("vars.OWN", "vars.OF_ORGANISATION")], "");
+    // The settings file declares neither secrets nor the organization's variables.
+    check(&[("vars.OWN", "secrets.OWN")], UNKNOWN);
+    check(&[("vars.OWN", "vars.OF_ORGANISATION")], UNKNOWN);
+    // Terraform's variable names are case-sensitive.
     let other_case = ("TF_VAR_realm", "TF_VAR_REALM");
     check(&[other_case], "default!");
     check(
@@ -243,43 +266,48 @@ fn tf_var_is_known_only_if_built_from_literals_and_known_github_variables() {
             other_case,
             ("tofu init", "echo TF_VAR_realm=x >> $GITHUB_ENV"),
         ],
-        "",
+        UNKNOWN,
     );
 }
 
 #[test]
 fn tf_var_is_known_only_if_all_applies_pass_the_same_value() {
+    // The job now runs in `live` and `test`, which differ in `OWN` but agree on `BOTH`.
     let matrix = ("environment: live", "environment: ${{ matrix.stage }}");
-    check(&[matrix], "");
+    check(&[matrix], UNKNOWN);
     check(&[matrix, ("vars.OWN", "vars.BOTH")], "inner!");
     check(
         &[("environment: live", "environment: ${{ inputs.stage }}")],
-        "",
+        UNKNOWN,
     );
-    check(&[("tofu init", "tofu -chdir=web apply")], "");
+    // The first step applies the stack too, but without the variable.
+    check(&[("tofu init", "tofu -chdir=web apply")], UNKNOWN);
 }
 
+/// Outside a step's own `env`, GitHub's documentation and its runner disagree about which level
+/// wins, so the value is unknown unless both levels agree.
 #[test]
-fn conflicting_repository_and_environment_variable_is_known_only_in_step_env() {
+fn environment_variable_overrides_a_repository_variable_only_in_step_env() {
     // `in_job` dedents the `env` key, which moves it from the step to the job.
     let (both, in_job) = (("vars.OWN", "vars.BOTH"), ("        env:", "    env:"));
     check(&[both], "inner!");
     check(&[in_job], "own!");
-    check(&[both, in_job], "");
+    check(&[both, in_job], UNKNOWN);
     check(&[both, in_job, ("outer!", "inner!")], "inner!");
     check(
         &[
             ("vars.OWN", "env.X"),
             ("on: push", "env: { X: '${{ vars.BOTH }}' }"),
         ],
-        "",
+        UNKNOWN,
     );
+    // An action that receives all variables may export them, which overrides the job's `env`.
     check(
         &[
             in_job,
             ("run: tofu init", "with: { all: '${{ toJSON(vars) }}' }"),
         ],
-        "",
+        UNKNOWN,
     );
 }
 
@@ -292,32 +320,40 @@ fn repository_variable_is_used_only_if_the_environment_cannot_override_it() {
         #- .gantrycd/github.json
         {CACHE}
         #- other"};
-    check(&[shared], "");
+    check(&[shared], UNKNOWN);
+    // The job has no environment.
     check(&[shared, ("environment: live", "")], "shared!");
     check(&[shared, prune], "shared!");
+    // `unmanaged` lists no variables, so `prune` doesn't apply to them.
     check(
         &[
             shared,
             prune,
             ("environment: live", "environment: unmanaged"),
         ],
-        "",
+        UNKNOWN,
     );
+    // The cache shows whether the environment overrides `SHARED`.
     check(&[shared, ("#- other", &cache)], "shared!");
-    check(&[shared, ("#- other", &cache), ("CACHED", "SHARED")], "");
+    check(
+        &[shared, ("#- other", &cache), ("CACHED", "SHARED")],
+        UNKNOWN,
+    );
 }
 
 #[test]
 fn error_in_the_settings_file_makes_only_the_affected_variable_unknown() {
+    // An empty value is an error, but `SHARED` isn't the variable in use.
     check(&[("vars.OWN", "vars.BOTH"), ("shared!", "''")], "inner!");
-    check(&[("name: BOTH", "name: own")], "");
+    // Names are case-insensitive, so `OWN` is now declared twice.
+    check(&[("name: BOTH", "name: own")], UNKNOWN);
     check(
         &[
             ("vars.OWN", "vars.BOTH"),
             ("prune: false", "prune: true"),
             ("inner!", "''"),
         ],
-        "",
+        UNKNOWN,
     );
 }
 
@@ -335,7 +371,7 @@ fn var_option_makes_the_value_from_a_var_file_unknown() {
     for (option, expected) in [
         ("", "file!"),
         ("-var other=x", "file!"),
-        ("-var realm=x", ""),
+        ("-var realm=x", UNKNOWN),
     ] {
         let apply = format!("tofu apply -var-file=../other.tfvars {option}");
         check(&[var_files, ("tofu apply", &apply)], expected);
@@ -350,15 +386,23 @@ fn tfvars_files_and_options_override_tf_var() {
     );
     let var_file = ("tofu apply", "tofu apply -var-file=../other.tfvars");
     check(&[tfvars], "tfvars!");
-    check(&[tfvars, ("tofu apply", "tofu apply -var realm=x")], "");
-    check(&[("tofu init", "cp other.tfvars web/a.auto.tfvars")], "");
+    check(
+        &[tfvars, ("tofu apply", "tofu apply -var realm=x")],
+        UNKNOWN,
+    );
+    check(
+        &[("tofu init", "cp other.tfvars web/a.auto.tfvars")],
+        UNKNOWN,
+    );
+    // A `-var-file` only matters if it sets `realm` or can't be read.
     check(&[var_file], "own!");
-    check(&[var_file, ("other = 1", "realm = 1")], "");
-    check(&[var_file, ("#- other", "#- missing")], "");
+    check(&[var_file, ("other = 1", "realm = 1")], UNKNOWN);
+    check(&[var_file, ("#- other", "#- missing")], UNKNOWN);
 }
 
 #[test]
 fn tf_var_is_unknown_if_the_applied_terraform_workspace_is_ambiguous() {
+    // With a second Terraform workspace, the directory has two stacks that the step might apply.
     let blue = (
         "#- other",
         indoc! {"
@@ -366,20 +410,21 @@ fn tf_var_is_unknown_if_the_applied_terraform_workspace_is_ambiguous() {
             aws_vpc.a
             #- other"},
     );
-    check(&[blue], "");
+    check(&[blue], UNKNOWN);
     check(&[blue, ("on: push", "env: { TF_WORKSPACE: blue }")], "own!");
     check(
         &[("on: push", "env: { TF_WORKSPACE: '${{ inputs.x }}' }")],
-        "",
+        UNKNOWN,
     );
-    check(&[("tofu apply", "TF_WORKSPACE=x tofu apply")], "");
+    check(&[("tofu apply", "TF_WORKSPACE=x tofu apply")], UNKNOWN);
 }
 
 #[test]
 fn tf_var_is_parsed_as_an_expression_for_non_primitive_types() {
     let default = r#"default = "default!""#;
     check(&[(default, "type = string")], "own!");
-    check(&[(default, "type = any")], "");
+    // `own!` isn't a valid expression.
+    check(&[(default, "type = any")], UNKNOWN);
     let object = ("own!", r#"'{ a = "b!" }'"#);
     check(
         &[
@@ -396,17 +441,17 @@ fn tf_var_is_parsed_as_an_expression_for_non_primitive_types() {
 #[test]
 fn incremental_updates_match_a_fresh_analysis() {
     let fixture = Fixture::new(FILES);
-    let (mut workspace, mut analyzer, editor) = (
+    let (mut workspace, mut analyzer, editor_settings) = (
         fixture.workspace(),
         Analyzer::default(),
         Settings::default(),
     );
-    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &editor);
+    let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &editor_settings);
     let (settings, workflow) = (".github/settings.yml", ".github/workflows/deploy.yml");
     let state = gantrycd_support::fixture::state_json("blue", "aws_vpc.a");
     for (path, old, new, expected) in [
         (settings, "own!", "edited!", "edited!"),
-        (workflow, "vars.OWN", "vars.SHARED", ""),
+        (workflow, "vars.OWN", "vars.SHARED", UNKNOWN),
         (".gantrycd/github.json", "", CACHE, "shared!"),
         (
             workflow,
@@ -414,17 +459,19 @@ fn incremental_updates_match_a_fresh_analysis() {
             "apply -var-file=../other.tfvars",
             "shared!",
         ),
-        ("other.tfvars", "other", "realm ", ""),
+        ("other.tfvars", "other", "realm ", UNKNOWN),
         ("other.tfvars", "realm ", "other", "shared!"),
-        (".github/settings.hcl", "", "#", ""),
+        // An HCL settings file takes precedence over the YAML one, and this one declares nothing.
+        (".github/settings.hcl", "", "#", UNKNOWN),
         (".github/settings.hcl", "#", "", "shared!"),
+        // A second Terraform workspace makes it unclear which stack the step applies.
         (
             "web/terraform.tfstate.d/blue/terraform.tfstate",
             "",
             &state,
-            "",
+            UNKNOWN,
         ),
-        (workflow, "vars.SHARED", "vars.OWN", ""),
+        (workflow, "vars.SHARED", "vars.OWN", UNKNOWN),
     ] {
         let path = fixture.path(path);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
@@ -437,13 +484,13 @@ fn incremental_updates_match_a_fresh_analysis() {
         }
         workspace.reload_paths(&[path].into());
         let (snapshot, diff) = analyzer.update(&mut workspace);
-        findings.update_single_stack(&snapshot, &diff, &editor);
-        assert_eq!(realms(&snapshot), expected, "{new}");
+        findings.update_single_stack(&snapshot, &diff, &editor_settings);
+        assert_eq!(underlined_realms(&snapshot), expected, "{new}");
         assert!(
             findings
                 .by_file()
                 .all()
-                .eq(&checks::run(&fixture.snapshot(), &editor)),
+                .eq(&checks::run(&fixture.snapshot(), &editor_settings)),
             "{new}"
         );
     }

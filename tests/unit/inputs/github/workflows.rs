@@ -1,5 +1,5 @@
 //! Tests for working out which directories a GitHub Actions workflow applies, and with which
-//! variables and Terraform workspace.
+//! variables and Terraform workspace. Results are compact descriptions, explained at [`applies`].
 
 mod mentions;
 mod scripts;
@@ -14,10 +14,12 @@ use gantrycd_inputs::github::workflows::{
 use gantrycd_language::syntax::parse_yaml;
 use indoc::{formatdoc, indoc};
 
+const NO_APPLIES: [&str; 0] = [];
+
 /// Describes each step that applies a stack, as in `live/web@dev in prod a=<REALM> -var=b any`. All
 /// parts are optional, and `?` stands for an unknown value:
 ///
-/// - The directory comes first, and is empty for the repository root. It ends in `/**` if the stack
+/// - The directory comes first, and is `.` for the repository root. It ends in `/**` if the stack
 ///   may be anywhere below it, or in `?` if the command may run elsewhere.
 /// - `@dev` is the Terraform workspace, and `in prod` is the GitHub environment.
 /// - `a=…` is the value of `TF_VAR_a`, in which `<REALM>` stands for `vars.REALM`.
@@ -33,6 +35,9 @@ fn applies(workflow: &str) -> Vec<String> {
     let applies = Workflow::read(&file.into(), repository.path()).applies;
     let describe = |apply: &StackApply| {
         let mut line = apply.directory.to_string_lossy().replace('\\', "/");
+        if line.is_empty() {
+            line += ".";
+        }
         if apply.may_be_below {
             line += "/**";
         } else if !apply.is_directory_known {
@@ -65,6 +70,7 @@ fn applies(workflow: &str) -> Vec<String> {
         for file in &apply.variable_files {
             line += &format!(" {}", file.display());
         }
+        // Unknown environment variables, the weakest source, aren't enough for `any`.
         if apply.may_have_other_inputs
             || apply.unknown_sources.last() > Some(&UnknownSource::Environment)
         {
@@ -89,7 +95,7 @@ fn step_applies(step: &str) -> Vec<String> {
 
 #[test]
 fn working_directory_of_the_step_overrides_job_and_workflow_defaults() {
-    assert_eq!(step_applies("run: tofu apply"), [""]);
+    assert_eq!(step_applies("run: tofu apply"), ["."]);
     assert_eq!(
         step_applies("run: tofu -chdir=../web apply\nworking-directory: ./live/api/"),
         ["live/web"]
@@ -109,6 +115,7 @@ fn working_directory_of_the_step_overrides_job_and_workflow_defaults() {
     assert_eq!(with_defaults("", ""), ["a"]);
     assert_eq!(with_defaults("", job), ["b"]);
     assert_eq!(with_defaults("working-directory: c", job), ["c"]);
+    // Job defaults without a directory don't hide the workflow's.
     assert_eq!(
         with_defaults("shell: bash", "defaults: { run: { shell: sh } }"),
         ["a"]
@@ -116,7 +123,7 @@ fn working_directory_of_the_step_overrides_job_and_workflow_defaults() {
 }
 
 #[test]
-fn a_directory_that_is_not_constant_is_unknown() {
+fn computed_working_directory_is_reduced_to_its_known_prefix() {
     for (step, expected) in [
         (
             "run: tofu apply\nworking-directory: live/${{ inputs.stack }}",
@@ -126,30 +133,33 @@ fn a_directory_that_is_not_constant_is_unknown() {
             "run: tofu apply\nworking-directory: live/a-${{ vars.STACK }}/b",
             "live/**",
         ),
-        ("run: tofu -chdir=live/$STACK/../.. apply", "/**"),
+        // `..` can leave the known prefix, and `$STACK` can be any path.
+        ("run: tofu -chdir=live/$STACK/../.. apply", "./**"),
         (
             "run: tofu -chdir=$STACK apply\nworking-directory: live",
-            "/**",
+            "./**",
         ),
+        // A `cd` may have no effect, so one yields two candidates, and several may end up anywhere.
         (
             "run: cd web && tofu apply\nworking-directory: live",
             "live? live/web?",
         ),
-        ("run: cd live && cd web && tofu apply", "/**"),
+        ("run: cd live && cd web && tofu apply", "./**"),
     ] {
         assert_eq!(step_applies(step).join(" "), expected, "{step}");
     }
     for step in [
+        // These run outside the repository, or apply through a script or action.
         "run: tofu apply\nworking-directory: ../elsewhere",
         "run: tofu apply\nworking-directory: /tmp/live",
         "run: ./deploy.sh",
         "uses: acme/tofu-apply@v1\nwith: { directory: live/web }",
     ] {
-        assert_eq!(step_applies(step), [""; 0], "{step}");
+        assert_eq!(step_applies(step), NO_APPLIES, "{step}");
     }
     assert_eq!(
         job_applies("uses: ./.github/workflows/apply.yml\nwith: { directory: a }"),
-        [""; 0]
+        NO_APPLIES
     );
 }
 
@@ -164,10 +174,11 @@ fn applies_outside_the_checkout_of_this_repository_are_ignored() {
               - run: tofu -chdir=b/c apply"})
     };
     assert_eq!(checkout("fetch-depth: 0"), ["a", "b/c"]);
+    // `b` holds another repository, this one, and then another ref of this one.
     assert_eq!(checkout("repository: acme/b, path: b"), ["a"]);
     assert_eq!(checkout("path: b"), ["a", "c"]);
     assert_eq!(checkout("path: b, ref: old"), ["a"]);
-    assert_eq!(checkout("repository: acme/infra"), [""; 0]);
+    assert_eq!(checkout("repository: acme/infra"), NO_APPLIES);
 }
 
 #[test]
@@ -182,7 +193,7 @@ fn step_env_overrides_job_env_which_overrides_workflow_env() {
                   - run: tofu apply
                     env: { TF_VAR_c: step, tf_var_d: lower case }
         "}),
-        [" a=workflow b=job c=step"]
+        [". a=workflow b=job c=step"]
     );
 }
 
@@ -191,6 +202,7 @@ fn only_literals_and_github_variables_are_resolved_in_env_values() {
     for (value, expected) in [
         ("live", "live"),
         ("'1.10'", "1.10"),
+        // GitHub would reformat this unquoted number.
         ("1.10", "?"),
         ("12", "12"),
         ("true", "true"),
@@ -198,7 +210,9 @@ fn only_literals_and_github_variables_are_resolved_in_env_values() {
         ("${{ vars.REALM }}", "<REALM>"),
         ("\"${{vars.REALM}}\"", "<REALM>"),
         ("a-${{ vars.A }}-${{ vars.B }}", "a-<A>-<B>"),
+        // A GitHub variable can't be empty, so the fallback is ignored.
         ("${{ vars.REALM || 'live' }}", "<REALM>"),
+        // The job's `env` sets `OUTER` to `vars.OUTER`.
         ("${{ env.OUTER }}", "<OUTER>"),
         ("${{ env.NONE || 'live' }}", "?"),
         ("${{ secrets.REALM }}", "?"),
@@ -207,6 +221,7 @@ fn only_literals_and_github_variables_are_resolved_in_env_values() {
         ("${{ toJSON(vars) }}", "?"),
         ("${{ format('{0}', vars.REALM) }}", "?"),
         ("${{ vars.A && vars.B }}", "?"),
+        // The expression is never closed.
         ("a${{ vars.A", "a?"),
     ] {
         let step = format!("run: tofu apply\nenv:\n  TF_VAR_x: {value}");
@@ -214,12 +229,13 @@ fn only_literals_and_github_variables_are_resolved_in_env_values() {
             "env:\n  OUTER: ${{{{ vars.OUTER }}}}\nsteps:\n  - {}",
             step.replace('\n', "\n    ")
         );
-        assert_eq!(job_applies(&job), [format!(" x={expected}")], "{value}");
+        assert_eq!(job_applies(&job), [format!(". x={expected}")], "{value}");
     }
 }
 
 #[test]
 fn earlier_step_can_override_job_env_but_not_step_env() {
+    // `a` is only set by the job, whereas the apply step sets `b` itself.
     let after = |step: &str| {
         job_applies(&formatdoc! {"
             env: {{ TF_VAR_a: a, TF_VAR_b: b }}
@@ -233,30 +249,33 @@ fn earlier_step_can_override_job_env_but_not_step_env() {
         r#"run: echo "IMAGE=1" >> $GITHUB_ENV"#,
         "uses: acme/login@v1",
     ] {
-        assert_eq!(after(harmless), [" a=a b=b"], "{harmless}");
+        assert_eq!(after(harmless), [". a=a b=b"], "{harmless}");
     }
     for change in [
         r#"run: echo "TF_VAR_a=$X" >> $GITHUB_ENV"#,
         r#"run: cat .env >> "$GITHUB_ENV""#,
         "{ uses: acme/secrets@v1, with: { secrets: realm | TF_VAR_a } }",
     ] {
-        assert_eq!(after(change), [" a=? b=b"], "{change}");
+        assert_eq!(after(change), [". a=? b=b"], "{change}");
     }
 }
 
 #[test]
 fn var_and_var_file_options_are_recorded_as_overriding_tf_vars() {
-    let with = |options: &str| {
+    let with_options = |options: &str| {
         step_applies(&format!(
             "run: tofu -chdir=live apply {options}\nenv: {{ TF_VAR_a: a, TF_VAR_b: b }}"
         ))
     };
-    assert_eq!(with("-var a=c"), ["live a=a b=b -var=a"]);
-    assert_eq!(with("-var-file=../x.tfvars"), ["live a=a b=b x.tfvars"]);
-    assert_eq!(with("-var-file=$X"), ["live a=a b=b any"]);
-    assert_eq!(with("$OPTIONS"), ["live a=a b=b any"]);
+    assert_eq!(with_options("-var a=c"), ["live a=a b=b -var=a"]);
+    assert_eq!(
+        with_options("-var-file=../x.tfvars"),
+        ["live a=a b=b x.tfvars"]
+    );
+    assert_eq!(with_options("-var-file=$X"), ["live a=a b=b any"]);
+    assert_eq!(with_options("$OPTIONS"), ["live a=a b=b any"]);
     let with_arguments = "run: tofu apply\nenv: { TF_CLI_ARGS_apply: -var=a=b, TF_VAR_a: a }";
-    assert_eq!(step_applies(with_arguments), [" a=a any"]);
+    assert_eq!(step_applies(with_arguments), [". a=a any"]);
 }
 
 #[test]
@@ -265,9 +284,14 @@ fn saved_plan_takes_its_inputs_from_the_step_that_created_it() {
     let apply = "- run: tofu apply x.tfplan\n    env: { TF_VAR_a: apply }";
     assert_eq!(
         job_applies(&format!("steps:\n  {plan}\n  {apply}")),
-        [" a=plan"]
+        [". a=plan"]
     );
-    assert_eq!(job_applies(&format!("steps:\n  {apply}")), [" a=apply any"]);
+    // Without the step that created the plan, any variable may have been set.
+    assert_eq!(
+        job_applies(&format!("steps:\n  {apply}")),
+        [". a=apply any"]
+    );
+    // The plan may come from another job, whose GitHub environment is then the one that matters.
     let in_two_jobs = formatdoc! {"
         jobs:
           plan:
@@ -278,8 +302,9 @@ fn saved_plan_takes_its_inputs_from_the_step_that_created_it() {
            steps:
             {apply}
     "};
+    // The steps are nested deeper here, so indent their second lines too.
     let in_two_jobs = in_two_jobs.replace("\n    env", "\n      env");
-    assert_eq!(applies(&in_two_jobs), [" in test a=plan"]);
+    assert_eq!(applies(&in_two_jobs), [". in test a=plan"]);
 }
 
 #[test]
@@ -288,11 +313,11 @@ fn job_environment_is_known_only_if_its_name_is_a_literal() {
         let job = format!("environment: {environment}\nsteps:\n  - run: tofu apply");
         job_applies(&job).join("")
     };
-    assert_eq!(environment("live"), " in live");
-    assert_eq!(environment("{ name: live, url: x }"), " in live");
-    assert_eq!(environment("''"), "");
-    assert_eq!(environment("${{ inputs.environment }}"), " in ?");
-    assert_eq!(environment("${{ vars.ENVIRONMENT }}"), " in ?");
+    assert_eq!(environment("live"), ". in live");
+    assert_eq!(environment("{ name: live, url: x }"), ". in live");
+    assert_eq!(environment("''"), ".");
+    assert_eq!(environment("${{ inputs.environment }}"), ". in ?");
+    assert_eq!(environment("${{ vars.ENVIRONMENT }}"), ". in ?");
 }
 
 #[test]
@@ -308,6 +333,7 @@ fn each_matrix_combination_is_a_separate_apply() {
                 env:
                   TF_VAR_x: ${{{{ matrix.x }}}}"})
     };
+    // `x` is unknown in the combinations that don't define it.
     assert_eq!(
         with_matrix("{ stage: [a, b], stack: [c, d], exclude: [{ stage: b, stack: d }] }"),
         ["live/c in a x=?", "live/d in a x=?", "live/c in b x=?"]
@@ -316,11 +342,13 @@ fn each_matrix_combination_is_a_separate_apply() {
         with_matrix("{ include: [{ stage: a, stack: c, x: 1 }, { stage: b, stack: d }] }"),
         ["live/c in a x=1", "live/d in b x=?"]
     );
+    // The first entry extends the existing combination, and the second adds a new one.
     let include = "[{ stage: a, x: 1 }, { x: 2, stage: b, stack: e }]";
     assert_eq!(
         with_matrix(&format!("{{ stage: [a], stack: [c], include: {include} }}")),
         ["live/c in a x=1", "live/e in b x=2"]
     );
+    // The matrix is computed, is malformed, or doesn't define `stack`.
     for unknown in [
         "${{ fromJSON(inputs.matrix) }}",
         "{ stage: [a], stack: 1 }",
@@ -359,6 +387,6 @@ fn malformed_workflows_apply_nothing() {
         "jobs: { a: { steps: x, strategy: 1, environment: [] } }",
         "jobs: { a: { steps: [1, { run: }, { run: [] }, { uses: 1, with: 2 }] } }",
     ] {
-        assert_eq!(applies(workflow), [""; 0], "{workflow}");
+        assert_eq!(applies(workflow), NO_APPLIES, "{workflow}");
     }
 }

@@ -12,6 +12,7 @@ fn read(text: &str) -> RemoteSource {
     match (text.split_once(' '), read_unit(text)) {
         (Some((source, version)), _) => RemoteSource::from_call(source, Some(version)),
         (None, UnitSource::Remote { source, .. }) => source,
+        // Terragrunt would read a bare registry address such as `acme/m/aws` as a path.
         (None, UnitSource::Local(_)) => RemoteSource::from_call(text, None),
     }
 }
@@ -21,6 +22,8 @@ fn read_unit(text: &str) -> UnitSource<'_> {
     UnitSource::parse(text, Path::new("/live/unit"))
 }
 
+/// A local source is resolved to an absolute path. For a remote one, the cases give the
+/// subdirectory and the query string. `tfr://` is Terragrunt's scheme for a registry module.
 #[test]
 fn terragrunt_source_is_parsed_as_a_local_path_or_a_remote_package() {
     for (text, path) in [
@@ -85,6 +88,7 @@ fn sources_share_a_cache_key_only_if_they_name_the_same_package() {
         }
         key
     });
+    // No two packages share a key.
     assert_eq!(std::collections::BTreeSet::from(keys).len(), packages.len());
 }
 
@@ -100,12 +104,15 @@ fn package_cache_keys_are_stable_across_releases() {
     );
 }
 
+/// Each case is a source, the package as it is displayed, and the subdirectory.
 #[test]
-fn source_is_split_into_package_and_subdirectory_and_shown_without_credentials() {
+fn source_is_split_into_a_subdirectory_and_a_package_without_credentials() {
     for (source, shown, subdirectory) in [
         ("acme/m/aws//a/./b/ ~> 1.0", "acme/m/aws ~> 1.0", "a/b"),
         ("github.com/acme/m/a//b", "github.com/acme/m", "a/b"),
+        // The password contains a slash.
         ("https://me:a/b@example.com/m", "https://example.com/m", "."),
+        // A relative Git source is resolved against the unit's directory, `/live/unit`.
         ("git::..//a?ref=v1", "git::file:///live?ref=v1", "a"),
         ("git::file:///m.git///a", "git::file:///m.git", "a"),
         ("git::file:///m//a/../../b", "git::file:///m", "../b"),
@@ -126,8 +133,9 @@ fn source_is_split_into_package_and_subdirectory_and_shown_without_credentials()
     }
 }
 
+/// A package is pinned if its source names exactly one version.
 #[test]
-fn only_exact_versions_and_versioned_or_checksummed_urls_are_pinned() {
+fn source_is_pinned_only_by_an_exact_version_or_a_checksum() {
     for (source, expected) in [
         ("acme/m/aws 1.0.0", true),
         ("acme/m/aws = 1.0.0-rc1", true),
@@ -137,8 +145,10 @@ fn only_exact_versions_and_versioned_or_checksummed_urls_are_pinned() {
         ("https://example.com/m-1.2.0.zip", true),
         ("https://example.com/1.2.0/m.zip", true),
         ("https://example.com/m.zip?checksum=sha256:00", true),
+        // A version needs three numbers, and an IP address isn't one.
         ("https://example.com/1.2/m.zip", false),
         ("http://127.0.0.1/m.zip", false),
+        // A version in the name of a local file is ignored.
         ("file:///m-1.2.0.zip", false),
     ] {
         let found = read(source).package.names_one_version();

@@ -9,6 +9,7 @@ use gantrycd_inputs::internals::Provenance;
 fn setting_path_is_resolved_by_its_longest_recorded_prefix() {
     let path = |text: &str| SettingPath::new(text);
     let mut provenance = Provenance::default();
+    // Each call gives a logical path, and then the path where it is written.
     provenance.record(&path("environments.1"), &path("environments.items.2"));
     provenance.record(
         &path("environments.1.variables.0"),
@@ -25,12 +26,14 @@ fn setting_path_is_resolved_by_its_longest_recorded_prefix() {
             "environments.1.variables.1",
             "environments.items.2.variables.1",
         ),
+        // No recorded prefix matches these, because `1` isn't a prefix of the index `10`.
         ("environments.10.name", "environments.10.name"),
         ("variables.1", "variables.1"),
     ] {
         let resolved = provenance.resolve(&path(logical));
         assert_eq!(resolved.to_string(), written, "{logical}");
     }
+    // Forgetting a path also forgets everything below it.
     provenance.forget(&path("environments.1"));
     assert!(provenance.written.is_empty());
 }

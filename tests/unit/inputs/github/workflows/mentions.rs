@@ -1,13 +1,15 @@
 //! Tests for detecting variables that a workflow may set in ways that we can't follow. Stack `a`
 //! names a bucket after `var.n`, whose default matches a bucket in stack `b`. The duplicate is only
 //! reported while the value of `n` is known, that is, if the workflow can't have changed it.
+//!
+//! In the fixtures, `#- path` starts a file. Directory `c` stands for an unrelated stack.
 
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
-/// Whether the duplicate is reported for a job with these `steps`. The first step has no leading
-/// dash, and `files` is appended to the fixture.
-fn has_duplicate(steps: &str, files: &str) -> bool {
+/// Whether `var.n` is still known in a job with these `steps`, as shown by the duplicate being
+/// reported. The first step has no leading dash, and `files` is appended to the fixture.
+fn is_n_known(steps: &str, files: &str) -> bool {
     let steps = steps.replace('\n', "\n      ");
     let fixture = Fixture::new(&formatdoc! {r#"
         #- .github/workflows/apply.yml
@@ -27,6 +29,8 @@ fn has_duplicate(steps: &str, files: &str) -> bool {
     fixture.snapshot().duplicates().count() > 0
 }
 
+/// Each step may apply a stack in a way that we can't follow, and sets the variable `NAME`. That is
+/// tried as `n` and as `other`, with `n` taken from its default and from `terraform.tfvars`.
 #[test]
 fn unrecognized_command_makes_only_the_variables_that_it_names_unknown() {
     for steps in [
@@ -49,12 +53,9 @@ fn unrecognized_command_makes_only_the_variables_that_it_names_unknown() {
         r#"{ uses: acme/apply@v1, with: { tf_vars: '{"NAME": 1}' } }"#,
     ] {
         for files in ["", "#- a/terraform.tfvars\nn = \"files\"\n"] {
+            assert!(!is_n_known(&steps.replace("NAME", "n"), files), "{steps}");
             assert!(
-                !has_duplicate(&steps.replace("NAME", "n"), files),
-                "{steps}"
-            );
-            assert!(
-                has_duplicate(&steps.replace("NAME", "other"), files),
+                is_n_known(&steps.replace("NAME", "other"), files),
                 "{steps}"
             );
         }
@@ -69,9 +70,10 @@ fn variable_named_only_in_a_comment_stays_known() {
         "run: echo # >> $GITHUB_ENV > a/x.auto.tfvars\n- run: tofu -chdir=a apply",
         "uses: acme/apply@v1\n  with:\n    variables: |\n      a = 1 # n = 2",
     ] {
-        assert!(has_duplicate(steps, "#- apply.sh\n# -var n=x\n"), "{steps}");
+        assert!(is_n_known(steps, "#- apply.sh\n# -var n=x\n"), "{steps}");
     }
-    assert!(!has_duplicate(
+    // A quoted `#` doesn't start a comment.
+    assert!(!is_n_known(
         "run: |\n    ./apply.sh -var 'a=b #' -var n=x",
         ""
     ));
@@ -85,18 +87,21 @@ fn computed_names_and_unknown_files_may_set_any_variable() {
         "{ uses: acme/apply@v1, with: { variables: '${{ inputs.all }}' } }",
         "{ uses: acme/apply@v1, with: { var_file: '${{ inputs.file }}' } }",
     ] {
-        assert!(!has_duplicate(steps, ""), "{steps}");
-        let followed = format!("{steps}\n- run: tofu -chdir=a apply");
-        assert!(has_duplicate(&followed, "#- apply.sh\n"), "{steps}");
+        assert!(!is_n_known(steps, ""), "{steps}");
+        // Once a step certainly applies `a`, the other one is assumed to be for another stack.
+        let with_plain_apply = format!("{steps}\n- run: tofu -chdir=a apply");
+        assert!(is_n_known(&with_plain_apply, "#- apply.sh\n"), "{steps}");
     }
-    assert!(has_duplicate("run: deploy --env-var n=x", ""));
+    // `--env-var` isn't Terraform's `-var`.
+    assert!(is_n_known("run: deploy --env-var n=x", ""));
 }
 
 #[test]
-fn job_affects_only_the_directories_where_it_may_run_terraform() {
+fn tf_var_exported_by_a_job_affects_only_the_stacks_that_it_may_apply() {
+    // The job first exports an unknown `TF_VAR_n`, and then runs `step`.
     let is_known = |step: &str| {
         let steps = format!("run: echo \"TF_VAR_n=$STAGE\" >> $GITHUB_ENV\n- {step}");
-        has_duplicate(&steps, "#- c.sh\ntofu -chdir=c apply\n")
+        is_n_known(&steps, "#- c.sh\ntofu -chdir=c apply\n")
     };
     let elsewhere = "{ run: terraform apply, working-directory: c }";
     for step in [
@@ -107,8 +112,10 @@ fn job_affects_only_the_directories_where_it_may_run_terraform() {
     ] {
         assert!(is_known(step), "{step}");
     }
+    // With no recognizable Terraform command, the variable must be meant for an unknown wrapper.
     assert!(!is_known("run: ship"));
     for step in [
+        // Each of these may run Terraform in `a`.
         "run: tofu -chdir=$PART $ACTION",
         "run: cd a && terragrunt apply",
         "run: cd c && terragrunt run --all apply",
@@ -125,22 +132,23 @@ fn job_affects_only_the_directories_where_it_may_run_terraform() {
 fn workflow_env_applies_to_every_job_but_job_env_only_to_its_own() {
     // The arguments are the `env` of the workflow, of a job that only applies stack `c`, and of a
     // job that may apply any stack.
-    let is_known = |[shared, first, second]: [&str; 3]| {
+    let is_known = |[workflow_env, c_env, any_env]: [&str; 3]| {
         let workflow = formatdoc! {"
             #- .github/workflows/two.yml
             jobs:
               c:
                 steps: [{{ run: tofu -chdir=c apply }}]
-                env: {first}
+                env: {c_env}
               any:
                 steps: [{{ run: make }}]
-                env: {second}
-            env: {shared}
+                env: {any_env}
+            env: {workflow_env}
         "};
-        has_duplicate("run: date", &workflow)
+        is_n_known("run: date", &workflow)
     };
     assert!(is_known(["{}", "{ TF_VAR_n: x }", "{}"]));
     assert!(!is_known(["{}", "{}", "{ TF_VAR_n: x }"]));
     assert!(!is_known(["{ TF_VAR_n: x }", "{}", "{}"]));
+    // A YAML anchor lets one job reuse text from elsewhere in the file.
     assert!(!is_known(["{}", "&all { TF_VAR_n: x }", "*all"]));
 }

@@ -1,6 +1,9 @@
 //! Tests for reading the scripts and local actions that a workflow runs before an apply, to find
-//! out which input variables they may set. The stack's `var.realm` starts out invalid, so a
-//! `malformed-realm` finding shows that its value is still known.
+//! out which input variables they may set. The stack uses `var.realm` as its realm tag. Every value
+//! here ends in `!`, which is invalid in a realm, so a `malformed-realm` finding shows that the
+//! value is still known.
+//!
+//! In the fixtures, `#- path` starts a file.
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_checks as checks;
@@ -40,15 +43,22 @@ fn is_realm_known(snapshot: &Snapshot) -> bool {
     findings.iter().any(|it| it.code == "malformed-realm")
 }
 
+/// Whether the value of `var.realm` can be determined.
+#[derive(PartialEq)]
+enum Realm {
+    Known,
+    Unknown,
+}
+
 /// Checks whether the realm is still known after `step`, both when it comes from the variable's
 /// default and when it comes from the job's `env`.
 #[track_caller]
-fn check(step: &str, files: &str, is_known: bool) {
+fn check(step: &str, files: &str, expected: Realm) {
     for job_env in ["", "TF_VAR_realm: job!"] {
         let snapshot = fixture(job_env, step, files).snapshot();
         assert_eq!(
             is_realm_known(&snapshot),
-            is_known,
+            expected == Realm::Known,
             "{job_env} {step} {files}"
         );
     }
@@ -94,43 +104,53 @@ fn shell_script_makes_only_the_variables_that_it_sets_unknown() {
             &(composite("uses: ./other") + &composite("run: LINE").replace("setup", "other")),
         ),
     ] {
-        check(step, &files.replace("LINE", SETS_REALM), false);
-        check(step, &files.replace("LINE", "cat a >> $GITHUB_ENV"), false);
-        check(step, &files.replace("LINE", SETS_OTHER), true);
+        check(step, &files.replace("LINE", SETS_REALM), Realm::Unknown);
+        check(
+            step,
+            &files.replace("LINE", "cat a >> $GITHUB_ENV"),
+            Realm::Unknown,
+        );
+        check(step, &files.replace("LINE", SETS_OTHER), Realm::Known);
     }
 }
 
 #[test]
 fn script_or_action_that_cannot_be_analyzed_may_set_any_variable() {
     for (step, files) in [
+        // The script is missing, or its path is uncertain.
         ("run: ./downloaded.sh", ""),
         ("run: ./$NAME.sh", ""),
         ("run: cd ci && ./a.sh", "#- a.sh\n"),
+        // The script calls itself.
         ("run: ./a.sh", "#- a.sh\n./a.sh"),
+        // Only shell scripts are analyzed.
         ("run: python3 -u a.py", "#- a.py\nimport helper"),
         ("run: ./a", "#- a\n#!/usr/bin/env node"),
         ("run: make env", ""),
+        // `github.env` is the path of the `GITHUB_ENV` file.
         ("run: cat a >> ${{ github.env }}", ""),
+        // A JavaScript action.
         ("uses: ./setup", "#- setup/action.yml\nruns: { main: a.js }"),
         (
             "uses: ./setup",
             &composite("run: cat a >> ${{ github.env }}"),
         ),
+        // The name or inputs of these third-party actions suggest that they export variables.
         ("uses: acme/dotenv-action@v1", ""),
         (
             "{ uses: actions/github-script@v7, with: { script: 'core.exportVariable(a, b)' } }",
             "",
         ),
     ] {
-        check(step, files, false);
+        check(step, files, Realm::Unknown);
     }
-    // Third-party tools are assumed to leave input variables alone.
+    // Other third-party tools are assumed to leave input variables alone.
     for installed in [
         "run: /usr/bin/tflint ./web",
         "run: curl https://x.test/install.sh | bash",
         "uses: acme/setup-environment@v1",
     ] {
-        check(installed, "", true);
+        check(installed, "", Realm::Known);
     }
 }
 
@@ -139,18 +159,19 @@ fn script_that_writes_an_auto_tfvars_file_makes_variables_unknown() {
     check(
         "run: ./a.sh",
         "#- a.sh\n./values > web/a.auto.tfvars",
-        false,
+        Realm::Unknown,
     );
     let files = indoc! {r#"
         #- web/terraform.tfvars
         realm = "file!"
         #- a.sh
     "#};
-    check("run: ./a.sh", &format!("{files}{SETS_REALM}"), true);
+    // `terraform.tfvars` takes precedence over `TF_VAR_realm`, but not over an `.auto.tfvars` file.
+    check("run: ./a.sh", &format!("{files}{SETS_REALM}"), Realm::Known);
     check(
         "run: ./a.sh",
         &format!("{files}cp a web/a.auto.tfvars"),
-        false,
+        Realm::Unknown,
     );
 }
 
@@ -158,6 +179,7 @@ fn script_that_writes_an_auto_tfvars_file_makes_variables_unknown() {
 fn script_can_set_variables_for_an_apply_run_by_an_action() {
     for (line, is_known) in [(SETS_REALM, false), (SETS_OTHER, true)] {
         let fixture = fixture("", "run: ./a.sh", &format!("#- a.sh\n{line}"));
+        // Replace the workflow with one that applies through an action instead of `tofu apply`.
         let workflow = "jobs: { a: { steps: [{ run: ./a.sh }, { uses: acme/apply@v1 }] } }";
         std::fs::write(fixture.path(".github/workflows/deploy.yml"), workflow).unwrap();
         assert_eq!(is_realm_known(&fixture.snapshot()), is_known);
@@ -168,6 +190,7 @@ fn script_can_set_variables_for_an_apply_run_by_an_action() {
 fn a_changed_script_is_read_again() {
     let fixture = fixture("", "run: ./a.sh", "");
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
+    // The script doesn't exist yet, so it may set anything.
     assert!(!is_realm_known(&analyzer.update(&mut workspace).0));
     for (line, is_known) in [(SETS_OTHER, true), (SETS_REALM, false)] {
         std::fs::write(fixture.path("a.sh"), line).unwrap();

@@ -43,7 +43,7 @@ fn quotes_are_removed() {
 }
 
 #[test]
-fn expansions_are_unknown() {
+fn shell_expansions_and_globs_become_unknown_text() {
     check(r#"a $B ${C}d "e$(f "g" ')')h" `i`"#, &["a|?|?d|e?h|?"]);
     check("a *.x b? ~/c $ d~", &["a|?.x|b?|?/c|$|d~"]);
 }

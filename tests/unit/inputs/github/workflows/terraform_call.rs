@@ -6,9 +6,10 @@ use gantrycd_inputs::internals::{
 };
 use indoc::{formatdoc, indoc};
 
-/// Describes each command as `DIRECTORY: SUBCOMMAND "PLAN_FILE" INPUTS`, so a plain apply is `:
-/// apply ""`. The directory is the value of `-chdir`. The inputs are variable names and `-var-file`
-/// paths, followed by `any` if other variables may be set. `?` is unknown text.
+/// Describes each command that matters for an apply, as in `live/web: apply "x.tfplan" region`.
+/// That is the `-chdir` directory (`.` if there is none), the subcommand, the plan file (`""` if
+/// there is none), and the names of the variables and `-var-file` paths. `any` means that other
+/// variables may be set too, and `?` is text that is only known at run time.
 fn calls(script: &str) -> Vec<String> {
     let describe = |call: TerraformCall| {
         let text = match call.command {
@@ -16,19 +17,24 @@ fn calls(script: &str) -> Vec<String> {
                 format!(
                     "apply {:?} {}",
                     file.unwrap_or_default(),
-                    describe(&options)
+                    describe_inputs(&options)
                 )
             }
             TerraformCommand::Plan(options, file) => {
-                format!("plan {file:?} {}", describe(&options))
+                format!("plan {file:?} {}", describe_inputs(&options))
             }
             TerraformCommand::Init(words) => format!("init {}", words.join(" ")),
             TerraformCommand::SelectWorkspace(name) => format!("workspace {name}"),
         };
-        let text = format!("{}: {text}", call.directory);
+        let directory = if call.directory.is_empty() {
+            "."
+        } else {
+            &call.directory
+        };
+        let text = format!("{directory}: {text}");
         text.trim_end().replace(UNKNOWN, "?")
     };
-    fn describe(options: &InputOptions) -> String {
+    fn describe_inputs(options: &InputOptions) -> String {
         let variables = options.variables.iter().chain(&options.variable_files);
         let mut words: Vec<_> = variables.cloned().collect();
         words.extend((options.may_set_any || options.may_export_any).then(|| "any".to_owned()));
@@ -48,7 +54,7 @@ fn apply_is_recognized_among_other_options_and_commands() {
         "if ! terraform apply; then exit 1; fi",
         "TF_LOG=debug terraform apply -target aws_vpc.v -parallelism=3",
     ] {
-        assert_eq!(calls(script), [r#": apply """#], "{script}");
+        assert_eq!(calls(script), [r#".: apply """#], "{script}");
     }
     assert_eq!(
         calls("terraform -chdir=live/web apply"),
@@ -56,7 +62,7 @@ fn apply_is_recognized_among_other_options_and_commands() {
     );
     assert_eq!(
         calls("tofu init -upgrade && tofu apply"),
-        [": init -upgrade", r#": apply """#]
+        [".: init -upgrade", r#".: apply """#]
     );
     assert_eq!(calls(r#"tofu -chdir="$DIR" apply"#), [r#"?: apply """#]);
 }
@@ -65,9 +71,10 @@ fn apply_is_recognized_among_other_options_and_commands() {
 fn plan_file_name_is_read_from_plan_out_and_apply() {
     assert_eq!(
         calls("terraform plan -out=x.tfplan\nterraform apply -input=false x.tfplan"),
-        [r#": plan "x.tfplan""#, r#": apply "x.tfplan""#]
+        [r#".: plan "x.tfplan""#, r#".: apply "x.tfplan""#]
     );
-    assert_eq!(calls("tofu plan -out x -var a=b"), [r#": plan "x" a"#]);
+    assert_eq!(calls("tofu plan -out x -var a=b"), [r#".: plan "x" a"#]);
+    // A plan that isn't saved can't affect an apply.
     assert_eq!(calls("terraform plan"), [""; 0]);
 }
 
@@ -75,18 +82,21 @@ fn plan_file_name_is_read_from_plan_out_and_apply() {
 fn variables_set_by_options_or_the_environment_are_collected() {
     assert_eq!(
         calls(r#"terraform apply -var 'a=b c' -var="d=$D" -var-file=../x.tfvars"#),
-        [r#": apply "" a d ../x.tfvars"#]
+        [r#".: apply "" a d ../x.tfvars"#]
     );
-    for any in ["-var=$X", "-var $X", "-$X"] {
-        let script = format!("terraform apply {any}");
-        assert_eq!(calls(&script), [r#": apply "" any"#], "{script}");
+    // The name of the variable or option is unknown.
+    for option in ["-var=$X", "-var $X", "-$X"] {
+        let script = format!("terraform apply {option}");
+        assert_eq!(calls(&script), [r#".: apply "" any"#], "{script}");
     }
-    assert_eq!(calls("terraform apply $OPTIONS"), [r#": apply "?" any"#]);
+    // `$OPTIONS` may also be a plan file.
+    assert_eq!(calls("terraform apply $OPTIONS"), [r#".: apply "?" any"#]);
     assert_eq!(
         calls("export TF_VAR_a=$(x)\nTF_VAR_b=c terraform apply"),
-        [r#": apply "" a b"#]
+        [r#".: apply "" a b"#]
     );
-    for other in [
+    // These may export any variable, which affects the apply after them but not the plan before.
+    for export in [
         ". ./.env",
         "source .env",
         "eval $(./env)",
@@ -94,9 +104,9 @@ fn variables_set_by_options_or_the_environment_are_collected() {
     ] {
         let script = formatdoc! {"
             terraform plan -out=x
-            {other}
+            {export}
             terraform apply"};
-        assert_eq!(calls(&script), [r#": plan "x""#, r#": apply "" any"#]);
+        assert_eq!(calls(&script), [r#".: plan "x""#, r#".: apply "" any"#]);
     }
 }
 
@@ -104,13 +114,13 @@ fn variables_set_by_options_or_the_environment_are_collected() {
 fn workspace_select_and_new_switch_the_workspace_but_list_does_not() {
     assert_eq!(
         calls("terraform workspace select -or-create dev\ntofu workspace new $X"),
-        [": workspace dev", ": workspace ?"]
+        [".: workspace dev", ".: workspace ?"]
     );
     assert_eq!(calls("terraform workspace list"), [""; 0]);
 }
 
 #[test]
-fn quoted_wrapped_and_destroy_commands_are_not_treated_as_applies() {
+fn command_that_only_resembles_a_direct_apply_is_ignored() {
     for script in [
         "echo 'terraform apply'",
         r#"echo "Run terraform apply" && exit 1"#,

@@ -1,5 +1,7 @@
 //! Tests the reasons reported when a stack's files, variable values or state are only partially
-//! known.
+//! known. Checks rely on these to avoid drawing conclusions from missing information.
+//!
+//! In the fixtures, `#- path` starts a file. `aws_vpc.v id=x` is a state with one resource.
 
 use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
@@ -7,31 +9,39 @@ use indoc::indoc;
 /// Each case is two pieces of fixture text to append to `a/main.tf`, followed by the completeness
 /// of the stack's files, input variables and state, in that order.
 #[test]
-fn partially_known_files_inputs_and_state_each_report_a_reason() {
+fn partly_known_stack_records_why_its_information_is_incomplete() {
     let state = "#- a/terraform.tfstate\naws_vpc.v id=x\n";
-    let partial = indoc! {r#"
+    let partial_backend = indoc! {r#"
         terraform {
           backend "gcs" {}
         }
     "#};
-    let remote = indoc! {r#"
+    let remote_backend = indoc! {r#"
         terraform {
           backend "gcs" { bucket = "b" }
         }
     "#};
-    let workspace = "#- a/terraform.tfstate.d/dev/terraform.tfstate\naws_vpc.v id=x\n";
+    let dev_workspace = "#- a/terraform.tfstate.d/dev/terraform.tfstate\naws_vpc.v id=x\n";
     #[rustfmt::skip]
     let cases = [
         (state, "", "Complete Complete Complete"),
+        // Without state, a backend or a provider, this may be a module, unless a `stack` block says
+        // otherwise.
         ("", "", "Complete Partial(MayBeModule) Partial(NoLocalState)"),
         ("", "#- gantrycd.hcl\nstack \"a\" {}\n", "Complete Complete Partial(NoLocalState)"),
-        (workspace, "", "Complete Partial(Environment) Complete"),
-        (remote, "", "Complete Complete Partial(NotFetched)"),
-        (remote, state, "Complete Complete Partial(RemoteCopy)"),
-        (remote, "#- x.tfvars\nv = 1\n", "Complete Partial(CommandLine) Partial(NotFetched)"),
-        (partial, "", "Complete Partial(ConfiguredElsewhere) Partial(NotFetched)"),
-        (partial, "#- a/x.tfbackend\n", "Complete Partial(MissingVarFiles) Partial(NotFetched)"),
+        // No variable file is known to belong to the Terraform workspace `dev`.
+        (dev_workspace, "", "Complete Partial(Environment) Complete"),
+        // Remote state is either missing, or a local copy that may be out of date.
+        (remote_backend, "", "Complete Complete Partial(NotFetched)"),
+        (remote_backend, state, "Complete Complete Partial(RemoteCopy)"),
+        // A `.tfvars` file elsewhere may be passed on the command line.
+        (remote_backend, "#- x.tfvars\nv = 1\n", "Complete Partial(CommandLine) Partial(NotFetched)"),
+        // A pipeline that completes the backend probably passes variables too.
+        (partial_backend, "", "Complete Partial(ConfiguredElsewhere) Partial(NotFetched)"),
+        (partial_backend, "#- a/x.tfbackend\n", "Complete Partial(MissingVarFiles) Partial(NotFetched)"),
+        // Another version of the state is invalid JSON.
         (state, "#- a/errored.tfstate\n{\n", "Complete Complete Partial(Unreadable)"),
+        // Configuration that we can't read may declare a remote backend.
         (state, "#- a/terragrunt.hcl\nterraform { source = \"x\" }\n", "Partial(Terragrunt) Complete Partial(UnknownBackend)"),
         (state, "#- a/x.tf.json\n{\n", "Partial(Unreadable) Complete Partial(UnknownBackend)"),
     ];

@@ -1,6 +1,9 @@
-//! Tests for finding the stacks in a workspace, and for pairing each with its state file. A stack
-//! in a non-default Terraform workspace is named `DIRECTORY@WORKSPACE`, and the files in
-//! `.gantrycd/state` are cached state, which the code calls an inventory.
+//! Tests for finding the stacks in a project, and for pairing each with its state file. A stack in
+//! a non-default Terraform workspace is directory `DIRECTORY@WORKSPACE`, and the files in
+//! `.gantrycd/state` are cached state.
+//!
+//! In the fixtures, `#- path` starts a file. A line such as `aws_vpc.v id=x` is a resource instance
+//! in a state file. Its `id=` tag doesn't matter here.
 
 use gantrycd_base::text::Source;
 use gantrycd_support::fixture::Fixture;
@@ -16,7 +19,8 @@ fn stacks(text: &str) -> Vec<String> {
     lines.collect()
 }
 
-/// Returns the fixture text for a state file without resources.
+/// Returns the fixture text for a state file without resources. All versions of one state share a
+/// `lineage`, and a newer version has a higher `serial`.
 fn state_file(path: &str, lineage: &str, serial: u32) -> String {
     formatdoc! {r#"
         #- {path}
@@ -89,6 +93,7 @@ fn older_serial_of_the_same_state_is_not_a_separate_stack() {
     let files = [
         state_file("a-old.tfstate", "l", 3),
         state_file("a.tfstate", "l", 4),
+        // A standalone state file is only compared with those in its own directory.
         state_file("b/a.tfstate", "l", 3),
     ];
     assert_eq!(
@@ -101,6 +106,7 @@ fn older_serial_of_the_same_state_is_not_a_separate_stack() {
         &state_file("a/terraform.tfstate", "l", 4),
         &state_file("backup/a/terraform.tfstate", "l", 3),
         "#- c/main.tf\n",
+        // A root module keeps its own state, even if another one has the same lineage.
         &state_file("c/terraform.tfstate", "l", 4),
         &state_file("old.tfstate", "l", 5),
     ];
@@ -111,7 +117,7 @@ fn older_serial_of_the_same_state_is_not_a_separate_stack() {
 }
 
 #[test]
-fn a_copy_of_a_state_is_not_a_stack() {
+fn backup_of_a_state_file_is_not_a_separate_stack() {
     // Copies are recognized by their lineage, which the files in `c` don't have.
     let files: [&str; _] = [
         &state_file("a/before.tfstate", "a", 3),
@@ -136,7 +142,7 @@ fn a_copy_of_a_state_is_not_a_stack() {
 /// Terraform writes `errored.tfstate` when it fails to save state. The file replaces the state with
 /// the same lineage if it has a higher serial.
 #[test]
-fn an_errored_state_belongs_to_the_workspace_of_its_lineage() {
+fn errored_tfstate_replaces_an_older_state_with_the_same_lineage() {
     let cached_state = indoc! {r#"
         #- .gantrycd/state/c.json
         {"version": 1, "name": "c@prod", "state": {"serial": 4, "lineage": "remote"}, "resources": []}
@@ -147,11 +153,14 @@ fn an_errored_state_belongs_to_the_workspace_of_its_lineage() {
         &state_file("a/terraform.tfstate", "default", 9),
         &state_file("a/terraform.tfstate.d/dev/terraform.tfstate", "dev", 4),
         "#- b/main.tf\n",
+        // This one is older than the saved state, so it's ignored.
         &state_file("b/errored.tfstate", "dev", 3),
         &state_file("b/terraform.tfstate.d/dev/terraform.tfstate", "dev", 4),
         "#- c/main.tf\n",
+        // This one is newer than the cached state of `c@prod`.
         &state_file("c/errored.tfstate", "remote", 5),
         cached_state,
+        // With no other state, this becomes the directory's state.
         &state_file("d/errored.tfstate", "d", 1),
     ];
     assert_eq!(
@@ -169,12 +178,12 @@ fn an_errored_state_belongs_to_the_workspace_of_its_lineage() {
 /// Only stack `a` gets its workspaces. `b` and `c` name the same directory, `d` names an unknown
 /// one, and `e` uses another backend, so those state files become stacks of their own.
 #[test]
-fn workspace_dir_is_used_only_if_constant_unshared_and_in_a_local_backend() {
-    let backend = |named: &str| {
+fn workspace_dir_is_used_only_if_it_clearly_belongs_to_one_local_backend() {
+    let backend = |directory: &str| {
         formatdoc! {r#"
             terraform {{
               backend "local" {{
-                workspace_dir = {named}
+                workspace_dir = {directory}
               }}
             }}
         "#}
@@ -224,12 +233,12 @@ fn workspace_dir_is_used_only_if_constant_unshared_and_in_a_local_backend() {
 }
 
 #[test]
-fn an_edit_of_workspace_dir_is_detected() {
-    let backend = |named: &str| {
+fn editing_workspace_dir_reassigns_its_state_files_to_the_stack() {
+    let backend = |directory: &str| {
         formatdoc! {r#"
             terraform {{
               backend "local" {{
-                workspace_dir = "{named}"
+                workspace_dir = "{directory}"
               }}
             }}
         "#}
@@ -241,17 +250,19 @@ fn an_edit_of_workspace_dir_is_detected() {
         aws_vpc.v id=a
     ", backend("other")});
     let mut workspace = fixture.workspace();
-    let mut names = |named: &str| {
-        let text = Source::new(&backend(named));
+    let mut stacks_after_edit = |directory: &str| {
+        let text = Source::new(&backend(directory));
         workspace.open_document(&fixture.path("a/main.tf"), text);
         let snapshot = gantrycd_analysis::analyze(&mut workspace);
         let names = snapshot.stacks.plan_all().map(|it| it.name.to_string());
         names.collect::<Vec<_>>()
     };
-    assert_eq!(names("other"), ["a", "a/ws/dev"]);
-    assert_eq!(names("ws"), ["a@dev"]);
+    assert_eq!(stacks_after_edit("other"), ["a", "a/ws/dev"]);
+    assert_eq!(stacks_after_edit("ws"), ["a@dev"]);
 }
 
+/// `terraform show -json` can print a state or a plan. The state is preferred (`a`), and a plan is
+/// the fallback (`b`). Without configuration next to it, the file is ignored (`c`).
 #[test]
 fn show_json_output_next_to_configuration_is_used_as_state() {
     let show = r#"{"format_version": "1.0", "values": {"root_module": {}}}"#;
@@ -306,16 +317,18 @@ fn show_json_beside_a_called_module_is_ignored() {
     );
 }
 
+/// The path of the cache file and its `directory` field are irrelevant. Stack `a` keeps its local
+/// state, which has the same lineage and is newer.
 #[test]
 fn cached_state_is_matched_to_a_stack_by_its_name_field() {
-    let inventory = |name: &str, serial: u32| {
+    let cached_state = |name: &str, serial: u32| {
         format!(
             r#"{{"version": 1, "name": "{name}", "directory": "x", "workspace": "default", "state": {{"path": "p", "format": "state-v4", "serial": {serial}, "lineage": "{name}/terraform.tfstate"}}, "resources": []}}"#
         )
     };
-    let older_than_local = inventory("a", 0);
-    let for_b = inventory("b", 7);
-    let without_directory = inventory("elsewhere@prod", 7);
+    let older_than_local = cached_state("a", 0);
+    let for_b = cached_state("b", 7);
+    let without_directory = cached_state("elsewhere@prod", 7);
     assert_eq!(
         stacks(&formatdoc! {"
             #- a/main.tf
@@ -407,7 +420,7 @@ fn resource_instances_in_state_are_linked_to_their_blocks() {
 }
 
 #[test]
-fn recursive_modules_terminate() {
+fn discovery_terminates_on_modules_that_call_each_other() {
     let found = stacks(indoc! {r#"
         #- a/main.tf
         module "b" {

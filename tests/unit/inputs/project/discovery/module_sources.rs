@@ -1,5 +1,5 @@
 //! Tests for module calls whose `source` depends on a variable, as OpenTofu allows, and for telling
-//! shared or unused modules from stacks.
+//! shared or unused modules from stacks. In the fixtures, `#- path` starts a file.
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
@@ -19,6 +19,7 @@ const MODULES: &str = indoc! {r#"
     resource "aws_vpc" "v" {}
 "#};
 
+/// The state of the stack `app`, which contains one bucket in `module.m`.
 const STATE: &str = "#- app/terraform.tfstate\nmodule.m.aws_s3_bucket.b arn=arn:aws:s3:::files\n";
 
 /// Returns a root module that calls `source`. `variable` is the body of `variable "kind"`.
@@ -29,11 +30,13 @@ fn app(source: &str, variable: &str) -> String {
     "#}
 }
 
-fn workspace(main: &str, other_files: &str) -> Fixture {
+/// Builds a fixture from the text of `app/main.tf`, `other_files` and [`MODULES`].
+fn app_fixture(main: &str, other_files: &str) -> Fixture {
     Fixture::new(&format!("#- app/main.tf\n{main}{other_files}{MODULES}"))
 }
 
-/// Returns the fixture text for a manifest in which `init` resolved `module.m` to `modules/NAME`.
+/// Returns the fixture text for the manifest in which `tofu init` records that it resolved
+/// `module.m` to `modules/NAME`.
 fn installed(name: &str) -> String {
     formatdoc! {r#"
         #- app/.terraform/modules/modules.json
@@ -42,31 +45,32 @@ fn installed(name: &str) -> String {
 }
 
 /// Returns what the next apply is predicted to do to the bucket.
-fn first_action(snapshot: &Snapshot) -> Action {
+fn bucket_action(snapshot: &Snapshot) -> Action {
     snapshot.stacks.plan_at(0).rows[0].change.action
 }
 
-/// A value from a `.tfvars` file is certain. A default is only trusted if `init` installed the same
-/// module.
+/// A value from a `.tfvars` file is certain. A default is only trusted if `tofu init` installed the
+/// same module.
 #[test]
 fn destroy_is_predicted_only_if_the_module_source_is_certain() {
-    let given = "#- app/terraform.tfvars\nkind = \"emptied\"\n";
+    let tfvars = "#- app/terraform.tfvars\nkind = \"emptied\"\n";
     let default = r#"default = "emptied""#;
     for (variable, files, is_destroyed) in [
-        ("", given.to_owned(), true),
-        ("", given.to_owned() + &installed("kept"), true),
+        ("", tfvars.to_owned(), true),
+        ("", tfvars.to_owned() + &installed("kept"), true),
         (default, installed("emptied"), true),
         (default, installed("kept"), false),
         (default, String::new(), false),
         ("", installed("emptied"), false),
     ] {
         let main = app("\"../modules/${var.kind}\"", variable);
-        let snapshot = workspace(&main, &format!("{STATE}{files}")).snapshot();
+        let snapshot = app_fixture(&main, &format!("{STATE}{files}")).snapshot();
         assert_eq!(
-            first_action(&snapshot) == Action::Destroy,
+            bucket_action(&snapshot) == Action::Destroy,
             is_destroyed,
             "{variable}{files}"
         );
+        // The module that wasn't chosen must not be mistaken for a stack.
         assert_eq!(snapshot.stacks.len(), 1, "{variable}{files}");
     }
 }
@@ -74,20 +78,23 @@ fn destroy_is_predicted_only_if_the_module_source_is_certain() {
 #[test]
 fn editing_a_variable_in_the_source_switches_the_module() {
     let files = format!("{STATE}#- app/terraform.tfvars\nkind = \"kept\"\n");
-    let fixture = workspace(&app("\"../modules/${var.kind}\"", ""), &files);
+    let fixture = app_fixture(&app("\"../modules/${var.kind}\"", ""), &files);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     assert_ne!(
-        first_action(&analyzer.update(&mut workspace).0),
+        bucket_action(&analyzer.update(&mut workspace).0),
         Action::Destroy
     );
     let values = Source::new("kind = \"emptied\"\n");
     workspace.open_document(&fixture.path("app/terraform.tfvars"), values);
     assert_eq!(
-        first_action(&analyzer.update(&mut workspace).0),
+        bucket_action(&analyzer.update(&mut workspace).0),
         Action::Destroy
     );
 }
 
+/// Each case is a `source`, and the directories that the stack may use for some value of
+/// `var.kind`. A directory needn't exist, like `modules/deleted`, and `shared/inner` is included
+/// whenever its caller `modules/emptied` is.
 #[test]
 fn partly_unknown_source_matches_directories_by_its_known_prefix_and_suffix() {
     let locals = indoc! {r#"
@@ -107,14 +114,16 @@ fn partly_unknown_source_matches_directories_by_its_known_prefix_and_suffix() {
             "modules/emptied modules/deleted shared/inner",
         ),
         ("\"${var.kind}/../inner\"", "shared/inner"),
+        // Nothing is known about this source, so everything matches.
         (
             "local.cycle",
             "modules/kept modules/emptied modules/deleted shared/inner",
         ),
+        // A remote source matches no directory, and a constant one has no alternatives.
         ("\"git::https://example.test/${var.kind}\"", ""),
         ("\"${path.root}/../modules/kept\"", ""),
     ] {
-        let fixture = workspace(&(app(source, "") + locals), STATE);
+        let fixture = app_fixture(&(app(source, "") + locals), STATE);
         let snapshot = fixture.snapshot();
         let possible = &snapshot
             .stacks
@@ -138,11 +147,11 @@ fn partly_unknown_source_matches_directories_by_its_known_prefix_and_suffix() {
 
 #[test]
 fn unused_modules_and_symlinked_shared_files_are_not_stacks() {
-    let unused = indoc! {r#"
+    let uncalled_module = indoc! {r#"
         provider "aws" { region = "r" }
         data "aws_vpc" "v" {}
     "#};
-    let live = indoc! {r#"
+    let app_main = indoc! {r#"
         terraform {
           backend "s3" {}
         }
@@ -153,23 +162,32 @@ fn unused_modules_and_symlinked_shared_files_are_not_stacks() {
         Vec::from_iter(snapshot.stacks.plan_all().map(|it| it.name.to_string())).join(" ")
     };
     for (files, expected) in [
-        (format!("#- modules/old/main.tf\n{unused}"), "app"),
+        // Next to a called module, this is just an unused module, despite its provider block.
+        (format!("#- modules/old/main.tf\n{uncalled_module}"), "app"),
+        // A provider block with a lock file makes it a stack.
         (
-            format!("#- modules/old/main.tf\n{unused}#- modules/old/.terraform.lock.hcl\n"),
+            format!(
+                "#- modules/old/main.tf\n{uncalled_module}#- modules/old/.terraform.lock.hcl\n"
+            ),
             "app modules/old",
         ),
+        // So does calling a sibling module.
         (
             formatdoc! {r#"
                 #- modules/x/main.tf
-                {unused}module "m" {{ source = "../kept" }}
+                {uncalled_module}module "m" {{ source = "../kept" }}
             "#},
             "app modules/x",
         ),
-        (format!("#- bootstrap/main.tf\n{unused}"), "app bootstrap"),
+        // Outside `modules`, the provider block is enough.
+        (
+            format!("#- bootstrap/main.tf\n{uncalled_module}"),
+            "app bootstrap",
+        ),
     ] {
         let fixture = Fixture::new(&formatdoc! {"
             #- app/main.tf
-            {live}#- modules/kept/main.tf
+            {app_main}#- modules/kept/main.tf
             {files}"});
         assert_eq!(names(&fixture), expected, "{files}");
     }
@@ -177,9 +195,10 @@ fn unused_modules_and_symlinked_shared_files_are_not_stacks() {
     {
         let fixture = Fixture::new(&formatdoc! {"
             #- app/main.tf
-            {live}#- shared/providers.tf
-            {unused}"});
+            {app_main}#- shared/providers.tf
+            {uncalled_module}"});
         assert_eq!(names(&fixture), "app shared");
+        // Once another stack links to its file, `shared` is only a folder of shared files.
         let link = fixture.path("app/providers.tf");
         std::os::unix::fs::symlink("../shared/providers.tf", link).unwrap();
         assert_eq!(names(&fixture), "app");

@@ -18,8 +18,11 @@ fn newest_version_allowed_by_the_constraints_is_chosen() {
         (&["< 5.40.0"], [5, 39, ANY]),
         (&["5.100.0"], [5, 100, 0]),
         (&["= v5.1"], [5, 1, 0]),
+        // Major versions 7 and 8 are allowed, but not known to exist.
         (&["< 9"], [6, ANY, ANY]),
+        // The constraint requires an unknown major version, so its lowest release is assumed.
         (&["~> 8.0"], [8, 0, 0]),
+        // Exclusions, and constraints that are invalid or impossible, are ignored.
         (&["!= 5.0", "latest", "< 0", ""], [6, ANY, ANY]),
     ] {
         let found = choose_version(constraints.iter().copied(), ProviderVersion([6, 46, 0]));

@@ -1,5 +1,8 @@
 //! Tests for splitting a stack name such as `app@dev` into a directory and a Terraform workspace,
 //! particularly when the directory's own name contains an `@`.
+//!
+//! In the fixtures, `#- path` starts a file. A state has one line per resource instance, and
+//! `.gantrycd/state` holds cached state.
 
 use gantrycd_inputs::project::StackOrigin;
 use gantrycd_inputs::settings::{Settings, Tool};
@@ -26,8 +29,10 @@ fn duplicate_is_found_even_if_the_directory_name_contains_an_at_sign_or_colon() 
     }
 }
 
+/// `app@eu` is a directory rather than a workspace of `app`, so it doesn't inherit `app`'s `tool`.
+/// Its workspace `dev` is known from cached state, and `new` from a `stack` block.
 #[test]
-fn a_folder_with_an_at_sign_has_its_own_settings_and_workspaces() {
+fn directory_with_an_at_sign_has_its_own_settings_and_terraform_workspaces() {
     let fixture = Fixture::new(indoc! {r#"
         #- gantrycd.hcl
         stack "app" { tool = "terraform" }
@@ -51,6 +56,7 @@ fn a_folder_with_an_at_sign_has_its_own_settings_and_workspaces() {
             ("app@eu", "new", Some(Tool::Tofu)),
         ]
     );
+    // Both `stack` blocks match a stack, so neither is reported.
     assert!(gantrycd_checks::run(&snapshot, &Settings::default()).is_empty());
 }
 
@@ -63,9 +69,11 @@ fn stack_name_is_split_after_the_longest_existing_directory() {
         ("app@eu@dev", "app@eu", "dev"),
         ("app@me@home", "app", "me@home"),
         ("app@", "app@", "default"),
+        // If no directory exists, the name is split at an `@` that doesn't start it.
         ("gone@dev", "gone", "dev"),
         ("@scope/gone", "@scope/gone", "default"),
     ] {
+        // Only `app` and `app@eu` exist.
         let origin = StackOrigin::parse(name, |it| ["app", "app@eu"].contains(&it));
         assert_eq!(origin, StackOrigin::in_workspace(directory, workspace));
         assert_eq!(origin.to_string(), name);

@@ -1,5 +1,7 @@
 //! Tests that a stack can take its configuration from one directory and its variable values and
 //! state from another, as a Terragrunt unit does.
+//!
+//! In the fixtures, `#- path` starts a file. The state has one line per resource instance.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -11,7 +13,7 @@ use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
 #[test]
-fn the_root_module_can_be_in_another_directory() {
+fn stack_is_planned_with_its_own_tfvars_and_a_root_module_from_elsewhere() {
     let fixture = Fixture::new(indoc! {r#"
         #- module/main.tf
         variable "n" {}
@@ -28,6 +30,8 @@ fn the_root_module_can_be_in_another_directory() {
     let module = snapshot.stacks.plan_at(0).module().unwrap();
     let mut unit = snapshot.stacks.plan_at(1).definition.clone();
     Arc::make_mut(&mut unit).root_module = Some(module.directory.clone());
+    // Repeat the steps of the analysis for the combined stack: build its module tree, resolve its
+    // variables, and predict its plan.
     let modules = HashMap::from([(module.directory.clone(), module.clone())]);
     let tree = StackTrees::new(&workspace, &modules).get(&unit);
     let input = InputSources::new(&workspace, Arc::default()).resolve(&workspace, unit, tree);

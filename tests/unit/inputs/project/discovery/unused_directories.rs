@@ -1,5 +1,6 @@
 //! Tests for unused directories, which contain resources but are neither recognized as a stack nor
-//! called as a module. We guess whether each one is really a stack or a module.
+//! called as a module. We guess whether each one is really a stack or a module. In the fixtures,
+//! `#- path` starts a file.
 
 use gantrycd_inputs::project::LikelyRole::{Module, Stack, Unclear};
 use gantrycd_support::fixture::Fixture;
@@ -25,25 +26,30 @@ fn role_of_an_unused_directory_is_guessed_from_its_path_and_variables() {
     );
     #[rustfmt::skip]
     let cases = [
+        // A directory that needs no variable values looks like a stack.
         ("stacks/a", String::new(), Some(Stack)),
         ("stacks/a", indoc! {r#"
             variable "v" { default = 1 }
             #- stacks/a/variables.tf
             #- stacks/a/outputs.tf
         "#}.to_owned(), Some(Stack)),
+        // A required variable needs a `.tfvars` file in or below the directory.
         ("stacks/a", needs_value.to_owned(), Some(Unclear)),
         ("stacks/a", format!("{needs_value}#- stacks/a/env/dev.tfvars\nv = 1\n"), Some(Stack)),
         ("stacks/a", format!("{needs_value}#- stacks/ab/dev.tfvars\nv = 1\n"), Some(Unclear)),
+        // The path suggests a module, a hidden directory or an example.
         ("modules/a", String::new(), Some(Module)),
         ("terraform-modules/aws/a", String::new(), Some(Module)),
         ("stacks/.a", String::new(), Some(Module)),
         ("modules/a", "#- modules/a/.terraform.lock.hcl\n".to_owned(), Some(Module)),
         ("examples/a", String::new(), Some(Module)),
+        // A module call or a Terragrunt unit uses the directory.
         ("stacks/a", format!("#- bootstrap/call.tf\n{call}"), None),
         ("stacks/a", indoc! {r#"
             #- unit/terragrunt.hcl
             terraform { source = "../stacks/a" }
         "#}.to_owned(), None),
+        // The settings declare it a stack, or exclude it.
         ("stacks/a", "#- gantrycd.hcl\nstack \"stacks/*\" {}\n".to_owned(), None),
         ("stacks/a", "#- gantrycd.hcl\nexclude = [\"stacks\"]\n".to_owned(), None),
     ];
@@ -55,17 +61,17 @@ fn role_of_an_unused_directory_is_guessed_from_its_path_and_variables() {
     }
 }
 
-/// `**` also matches `bootstrap`, so it's taken to complete that stack's backend rather than to
-/// declare `stacks/a` a stack.
+/// A `stack` block with the glob `stacks/*` makes `stacks/a` a second stack. `**` also matches
+/// `bootstrap`, so that block is taken to complete `bootstrap`'s backend and declares no new stack.
 #[test]
 fn backend_config_glob_declares_stacks_unless_it_matches_an_existing_backend() {
-    for (label, stacks) in [("stacks/*", 2), ("**", 1)] {
-        let block = format!("stack \"{label}\" {{ backend_config = {{ bucket = \"b\" }} }}\n");
+    for (glob, stack_count) in [("stacks/*", 2), ("**", 1)] {
+        let block = format!("stack \"{glob}\" {{ backend_config = {{ bucket = \"b\" }} }}\n");
         let text = format!("{BOOTSTRAP}#- stacks/a/main.tf\n{VPC}#- gantrycd.hcl\n{block}");
         assert_eq!(
             Fixture::new(&text).snapshot().stacks.len(),
-            stacks,
-            "{label}"
+            stack_count,
+            "{glob}"
         );
     }
 }

@@ -8,8 +8,9 @@ use std::path::PathBuf;
 use gantrycd_inputs::internals::{Listing, Walk, WorkspaceLayout, check_entry};
 
 #[test]
-fn unreadable_directories_are_recorded_and_removed_ones_are_not() {
-    let refused = |kind: ErrorKind, path: &str| ignore::Error::WithDepth {
+fn permission_error_is_recorded_but_a_deleted_directory_is_ignored() {
+    // Builds an I/O error wrapped the way the `ignore` crate's directory walker reports it.
+    let walk_error = |kind: ErrorKind, path: &str| ignore::Error::WithDepth {
         depth: 1,
         err: Box::new(ignore::Error::WithPath {
             path: path.into(),
@@ -21,11 +22,12 @@ fn unreadable_directories_are_recorded_and_removed_ones_are_not() {
         (ErrorKind::PermissionDenied, "/shop/.gantrycd/state"),
         (ErrorKind::NotFound, "/shop/removed"),
     ] {
-        assert!(check_entry(Err(refused(kind, path)), &mut unreadable).is_none());
+        // The entry is skipped in both cases.
+        assert!(check_entry(Err(walk_error(kind, path)), &mut unreadable).is_none());
     }
     let reason = "permission denied".to_owned();
-    let closed = BTreeMap::from([(PathBuf::from("/shop/.gantrycd/state"), reason)]);
-    assert_eq!(unreadable, closed);
+    let expected = BTreeMap::from([(PathBuf::from("/shop/.gantrycd/state"), reason)]);
+    assert_eq!(unreadable, expected);
 }
 
 #[test]

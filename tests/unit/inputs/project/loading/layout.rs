@@ -1,6 +1,9 @@
 //! Tests how the repository layout, and settings such as `exclude`, `backend_files` and
-//! `var_files`, determine the stacks and their variable values. The uppercase words in the fixtures
-//! are shorthand for common blocks (see `expand`).
+//! `var_files`, determine the stacks and their variable values. A backend file, which is passed to
+//! `terraform init -backend-config`, defines a stack named `DIRECTORY@NAME`.
+//!
+//! In the fixtures, `#- path` starts a file. The uppercase words are shorthand for common blocks
+//! (see [`expand`]), and `aws_vpc.v id=x` is a state with one resource whose identity tag is `x`.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -56,13 +59,14 @@ fn stacks(text: &str) -> Vec<String> {
 }
 
 /// Returns the fixture text for the empty cached state of the stack `name`.
-fn inventory(name: &str, lineage: &str) -> String {
+fn cached_state(name: &str, lineage: &str) -> String {
     let state = serde_json::json!({ "version": 1, "name": name, "state": { "lineage": lineage }, "resources": [] });
     format!("#- .gantrycd/state/{name}.json\n{state}\n")
 }
 
 #[test]
-fn called_module_is_a_stack_only_with_state_a_backend_or_a_locked_provider() {
+fn called_module_is_also_a_stack_only_with_evidence_that_it_is_applied() {
+    // Whether `m`, which `a` calls, is a second stack once `module` is appended to its `main.tf`.
     let is_stack = |module: &str| {
         let caller = indoc! {r#"
             #- a/main.tf
@@ -86,7 +90,7 @@ fn called_module_is_a_stack_only_with_state_a_backend_or_a_locked_provider() {
 }
 
 #[test]
-fn a_folder_of_shared_files_is_not_a_stack() {
+fn folders_without_resources_and_dependency_caches_are_not_stacks() {
     let text = indoc! {r#"
         #- shared/providers.tf
         PROVIDER
@@ -106,7 +110,7 @@ fn a_folder_of_shared_files_is_not_a_stack() {
 
 #[test]
 fn uncalled_module_is_not_a_stack_by_default_if_other_stacks_have_backends() {
-    let with = |more: &str| {
+    let stacks_with = |more: &str| {
         stacks(&formatdoc! {"
             #- a/main.tf
             BACKEND
@@ -115,8 +119,8 @@ fn uncalled_module_is_not_a_stack_by_default_if_other_stacks_have_backends() {
             {more}
         "})
     };
-    assert_eq!(with(""), ["a key=own"]);
-    for proof in [
+    assert_eq!(stacks_with(""), ["a key=own"]);
+    for evidence in [
         "PROVIDER",
         "#- m/.terraform.lock.hcl",
         "#- gantrycd.hcl\nstack \"m\" {}",
@@ -125,16 +129,18 @@ fn uncalled_module_is_not_a_stack_by_default_if_other_stacks_have_backends() {
             #- m/show.json
             {"format_version": "1.0", "values": {"root_module": {}}}"#},
     ] {
-        assert_eq!(with(proof), ["a key=own", "m"], "{proof}");
+        assert_eq!(stacks_with(evidence), ["a key=own", "m"], "{evidence}");
     }
     let cached = formatdoc! {r#"
         VARIABLE
         #- m/terraform.tfvars
         v = "read"
-        {}"#, inventory("m", "l")};
-    assert_eq!(with(&cached), ["a key=own", "m v=read"]);
+        {}"#, cached_state("m", "l")};
+    assert_eq!(stacks_with(&cached), ["a key=own", "m v=read"]);
 }
 
+/// Only directories can be excluded, so `live/tests/main.tf` is still read. The cached state of an
+/// excluded directory doesn't bring it back as a stack.
 #[test]
 fn excluded_folders_are_not_read() {
     let text = indoc! {r#"
@@ -150,11 +156,13 @@ fn excluded_folders_are_not_read() {
         RESOURCE
     "#};
     assert_eq!(
-        stacks(&format!("{text}{}", inventory("tests", "l"))),
+        stacks(&format!("{text}{}", cached_state("tests", "l"))),
         ["live/tests"]
     );
 }
 
+/// The file's `key` overrides the block's, and a `.s3` suffix is dropped from the name. Files in a
+/// subdirectory, next to a `local` backend or without any backend are ignored.
 #[test]
 fn each_backend_file_beside_a_remote_backend_is_a_stack() {
     let text = indoc! {r#"
@@ -188,6 +196,7 @@ fn each_backend_file_beside_a_remote_backend_is_a_stack() {
             "none"
         ]
     );
+    // Despite the `@` in their names, these stacks are all in Terraform's default workspace.
     assert!(
         snapshot
             .stacks
@@ -196,10 +205,12 @@ fn each_backend_file_beside_a_remote_backend_is_a_stack() {
     );
 }
 
+/// There is cached state for both `a` and `a@dev`. If their lineages are equal, it is the same
+/// state.
 #[test]
 fn directory_with_backend_files_is_an_extra_stack_only_if_it_has_separate_state() {
     let with_lineage = |lineage| {
-        let states = inventory("a@dev", "dev") + &inventory("a", lineage);
+        let states = cached_state("a@dev", "dev") + &cached_state("a", lineage);
         stacks(&formatdoc! {"
             #- a/main.tf
             BACKEND
@@ -210,6 +221,8 @@ fn directory_with_backend_files_is_an_extra_stack_only_if_it_has_separate_state(
     assert_eq!(with_lineage("dev"), ["a@dev key=own"]);
 }
 
+/// In `eu`, each match of `env/*/backend.hcl` is a stack, and `dev` lacks its variable file, so `v`
+/// is unknown. In `us`, the exact block lists no wildcard, which leaves a single stack.
 #[test]
 fn exact_stack_block_overrides_the_backend_files_of_a_glob_block() {
     let text = indoc! {r#"
@@ -262,7 +275,8 @@ fn var_files_override_auto_tfvars_but_not_the_variables_setting() {
         #- two.json
         {"v": "two"}
     "#};
-    for (top, block, expected) in [
+    for (top_level, block, expected) in [
+        // Until `var_files` says otherwise, `one.tfvars` may or may not be passed.
         ("", "", "?"),
         ("", "var_files = []", "auto"),
         ("", r#"var_files = ["one.tfvars", "../two.json"]"#, "two"),
@@ -281,7 +295,7 @@ fn var_files_override_auto_tfvars_but_not_the_variables_setting() {
     ] {
         let text = formatdoc! {r#"
             {files}#- gantrycd.hcl
-            {top}
+            {top_level}
             stack "*" {{
               {block}
             }}
@@ -290,6 +304,8 @@ fn var_files_override_auto_tfvars_but_not_the_variables_setting() {
     }
 }
 
+/// A `^^^ code: text` line expects a finding on the line above, with `text` in its message. The
+/// block `nothing/*` is reported because it matches no stack.
 #[test]
 fn mistakes_are_underlined_in_var_files_and_in_the_settings() {
     check(indoc! {r#"
@@ -348,12 +364,13 @@ fn variable_default_alone_does_not_prove_a_duplicate_between_backend_files() {
 }
 
 #[test]
-fn an_encrypted_file_has_no_finding_and_unknown_values() {
+fn encrypted_file_makes_variables_unknown_without_causing_a_finding() {
     for (file, expected) in [
         ("a/terraform.tfvars", "a v=?"),
         ("a/secrets.tfvars", "a v=?"),
         ("a/secrets.tf", "a v=?"),
         ("gantrycd.hcl", "a v=?"),
+        // A file in an unrelated directory has no effect.
         ("b/secrets.tfvars", "a"),
     ] {
         let text = expand(&formatdoc! {"
@@ -396,9 +413,11 @@ fn unsaved_edits_and_new_backend_files_update_the_stacks() {
         }
     "#};
     for (file, text, expected) in [
+        // No setting refers to this file yet.
         ("a/dev.conf", r#"key = "early""#, "a key=own"),
         ("m/main.tf", "PROVIDER\nRESOURCE", "a key=own, m"),
         ("gantrycd.hcl", r#"exclude = ["m"]"#, "a key=own"),
+        // `m` is still excluded.
         ("m/new.tf", "BACKEND", "a key=own"),
         ("gantrycd.hcl", settings, "a@dev key=early, m key=own"),
         ("a/dev.conf", r#"key = "late""#, "a@dev key=late, m key=own"),
@@ -410,12 +429,14 @@ fn unsaved_edits_and_new_backend_files_update_the_stacks() {
             expected
         );
     }
+    // A new backend file on disk adds a stack, whose `new.vars` is missing.
     fs::write(fixture.path("a/new.conf"), "").unwrap();
     workspace.reload_paths(&BTreeSet::from([fixture.path("a/new.conf")]));
     assert_eq!(
         describe(&analyzer.update(&mut workspace).0)[1],
         "a@new key=own v=?"
     );
+    // The settings were never saved, so closing them discards them.
     workspace.close_document(&fixture.path("gantrycd.hcl"));
     assert_eq!(
         describe(&analyzer.update(&mut workspace).0),
@@ -424,6 +445,7 @@ fn unsaved_edits_and_new_backend_files_update_the_stacks() {
 }
 
 /// Both state files contain the same object, which is only a duplicate if they are separate states.
+/// Stack `a` uses the key `own`, and the cases edit `b`'s backend file.
 #[test]
 fn stacks_share_state_only_while_their_backend_keys_are_equal() {
     let state = gantrycd_support::fixture::state_json("one lineage", "aws_vpc.v id=x\n");

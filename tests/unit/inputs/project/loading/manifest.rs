@@ -1,6 +1,6 @@
-//! Tests for reading `.terraform/modules/modules.json`, in which `terraform init` lists the modules
-//! that it installed. An installed module is only used if it still matches the call's `source` and
-//! `version`.
+//! Tests for reading `.terraform/modules/modules.json`, the manifest in which `terraform init`
+//! lists the modules that it installed. An installed module is only used if it still matches the
+//! call's `source` and `version`.
 
 use std::path::PathBuf;
 
@@ -9,8 +9,9 @@ use gantrycd_plan::IdentityAfter;
 use gantrycd_support::fixture::Fixture;
 use indoc::formatdoc;
 
-/// The installed module adds a realm tag, so the queue's identity is predicted to change exactly
-/// when the module is used.
+/// Each `#- path` line starts a file. The installed module adds a realm tag, which is part of an
+/// identity, to a queue that has none in the state. The queue's identity is therefore predicted to
+/// change exactly when the module is used.
 #[test]
 fn installed_module_is_used_only_while_the_manifest_has_the_requested_version() {
     let manifest = |version| {
@@ -35,14 +36,14 @@ fn installed_module_is_used_only_while_the_manifest_has_the_requested_version() 
         module.m.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
     "#, manifest("1.0.0")});
     let mut workspace = fixture.workspace();
-    for (version, changes) in [("1.0.0", false), ("2.0.0", true), ("2.0.10", false)] {
+    for (version, is_used) in [("1.0.0", false), ("2.0.0", true), ("2.0.10", false)] {
         std::fs::write(fixture.path(path), manifest(version)).unwrap();
         workspace.reload();
         let snapshot = gantrycd_analysis::analyze(&mut workspace);
         let planned = &snapshot.stacks.plan_at(0).rows[0].change.identity_after;
         assert_eq!(
             matches!(planned, IdentityAfter::Changed(_)),
-            changes,
+            is_used,
             "{version}"
         );
     }
@@ -61,6 +62,7 @@ fn version_constraints_accept_only_matching_versions() {
         ("~> 5.1.2", "5.1.9", Some(true)),
         ("~> 5.1.2", "5.1.1", Some(false)),
         ("~> 5.1.2", "5.2.0", Some(false)),
+        // `~>` lets the rightmost number increase, which here is the major version.
         ("~> 5", "6.0.0", Some(true)),
         (">= 4.0, < 5.0", "4.9.9", Some(true)),
         (">= 4.0, < 5.0", "5.0.0", Some(false)),
@@ -123,6 +125,7 @@ fn module_source_matches_the_normalized_source_that_init_records() {
             "s3::https://s3-eu-west-1.amazonaws.com/acme/vpc.zip",
             true,
         ),
+        // Terraform moves the bucket name from the host into the path.
         (
             "acme.s3-eu-west-1.amazonaws.com/vpc.zip",
             "s3::https://s3-eu-west-1.amazonaws.com/acme/vpc.zip",
@@ -134,12 +137,14 @@ fn module_source_matches_the_normalized_source_that_init_records() {
             false,
         ),
         ("terraform-aws-modules/vpc/aws", "./vpc", false),
+        // Percent-encoding has several spellings, so such a source is assumed to match.
         (
             "github.com/acme/a%20b?ref=v1",
             "git::https://github.com/acme/a b.git?ref=v1",
             true,
         ),
     ] {
+        // Only registry modules have a version.
         let version = installed
             .starts_with("registry")
             .then(|| "1.0.0".to_owned());
@@ -149,7 +154,7 @@ fn module_source_matches_the_normalized_source_that_init_records() {
             source: Some(installed.to_owned()),
             version,
         };
-        let is_another = module.is_outdated_for(Some(written), None);
-        assert_eq!(is_another, !expected, "{written} {installed}");
+        let is_outdated = module.is_outdated_for(Some(written), None);
+        assert_eq!(is_outdated, !expected, "{written} {installed}");
     }
 }
