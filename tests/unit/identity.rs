@@ -30,11 +30,14 @@ use gantrycd_identity::{IdentityRegistry, NoIdentity, TagScheme};
 fn no_source_address_is_registered_for_two_providers() {
     let mut sources = IdentityRegistry::sources();
     sources.sort_unstable();
+    // Strictly increasing order means that there are no duplicates.
     assert!(sources.is_sorted_by(|a, b| a < b), "{sources:?}");
 }
 
+/// `NoIdentity` says why a resource has no identity. It is stored as a name and a detail string,
+/// and the provider's tag scheme is supplied again when it is read.
 #[test]
-fn no_identity_reasons_round_trip_through_their_names() {
+fn reason_for_a_missing_identity_is_restored_from_its_stored_name() {
     let scheme = TagScheme::for_provider("google");
     for reason in [
         NoIdentity::UnsupportedProvider,
@@ -59,6 +62,7 @@ fn no_identity_reasons_round_trip_through_their_names() {
         let again = NoIdentity::from_name(reason.name(), reason.detail(), scheme);
         assert_eq!(again, Some(reason));
     }
+    // A name that only a later release knows is rejected.
     assert_eq!(
         NoIdentity::from_name("of-a-later-version", None, scheme),
         None

@@ -1,5 +1,10 @@
 //! Tests which stacks and edges the `graph` output contains, and how each output format renders
 //! them.
+//!
+//! An edge is either a dependency or a *duplicate*, which is an object that two stacks both manage.
+//! In a fixture, `#- path` starts a file, and each line of a state is a resource address followed
+//! by its attributes. `realm=` is a tag that keeps equal IDs apart, and `id=` one that replaces the
+//! ARN as the ID.
 
 mod layout;
 
@@ -7,6 +12,7 @@ use gantrycd_graph::{DEFAULT_LINKS, Graph, GraphFormat, Selection, SelectionErro
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
+/// Returns the `arn` attribute of the queue `name`, for a line of state.
 fn arn(name: &str) -> String {
     format!("arn=arn:aws:sqs:eu-west-1:111122223333:{name}")
 }
@@ -56,11 +62,11 @@ fn chain() -> String {
     .concat()
 }
 
-/// Describes the selected part of a graph as `STACKS: EDGES`, followed by `without N` if N stacks
+/// Describes the selected part of a graph as `STACKS: EDGES`, followed by `hiding N` if N stacks
 /// are left out.
 ///
-/// - `b→a` means that `b` depends on `a`, and `in 0` that the edge is part of cycle 0.
-/// - `a=b of [0]` means that `a` and `b` share duplicate 0.
+/// - `b→a` means that `b` depends on `a`, and `in cycle 0` that the edge is in the first cycle.
+/// - `a=b of [0]` means that `a` and `b` both manage the object of the graph's first duplicate.
 #[track_caller]
 fn describe_selection(text: &str, selection: &Selection) -> Result<String, SelectionError> {
     let snapshot = Fixture::new(text).snapshot();
@@ -71,7 +77,7 @@ fn describe_selection(text: &str, selection: &Selection) -> Result<String, Selec
     for dependency in &graph.dependencies {
         let mark = dependency
             .cycle
-            .map_or(String::new(), |it| format!(" in {it}"));
+            .map_or(String::new(), |it| format!(" in cycle {it}"));
         lines.push(format!(
             "{}→{}{mark}",
             name(dependency.reader),
@@ -84,13 +90,21 @@ fn describe_selection(text: &str, selection: &Selection) -> Result<String, Selec
     }
     let left_out = match graph.left_out {
         0 => String::new(),
-        more => format!(" without {more}"),
+        more => format!(" hiding {more}"),
     };
     Ok(format!(
         "{}: {}{left_out}",
         stacks.join(" "),
         lines.join(", ")
     ))
+}
+
+/// Renders the whole graph of a fixture.
+#[track_caller]
+fn render(text: &str, format: GraphFormat) -> String {
+    let snapshot = Fixture::new(text).snapshot();
+    let graph = Graph::new(&snapshot, &Selection::default()).unwrap();
+    graph.render(format, DEFAULT_LINKS)
 }
 
 /// Selects the stacks that match the globs in `stacks`, and those up to `depth` edges away.
@@ -100,23 +114,24 @@ fn selection_near(stacks: &[&str], depth: usize) -> Selection {
 }
 
 #[test]
-fn a_graph_has_all_stacks_and_dependencies() {
+fn unfiltered_graph_contains_all_stacks_and_dependencies() {
     assert_eq!(
         describe_selection(&chain(), &Selection::default()).unwrap(),
-        "a b c d x y z: b→a, c→b, d→a, d→c, x→y in 0, y→x in 0"
+        "a b c d x y z: b→a, c→b, d→a, d→c, x→y in cycle 0, y→x in cycle 0"
     );
 }
 
 #[test]
-fn depth_limits_the_distance_from_a_stack() {
+fn stacks_beyond_the_selected_depth_are_hidden() {
     let near = |stacks: &[&str], depth| {
         describe_selection(&chain(), &selection_near(stacks, depth)).unwrap()
     };
-    assert_eq!(near(&["b"], 0), "b:  without 6");
-    assert_eq!(near(&["b"], 1), "a b c: b→a, c→b without 4");
-    assert_eq!(near(&["b"], 2), "a b c d: b→a, c→b, d→a, d→c without 3");
+    assert_eq!(near(&["b"], 0), "b:  hiding 6");
+    assert_eq!(near(&["b"], 1), "a b c: b→a, c→b hiding 4");
+    assert_eq!(near(&["b"], 2), "a b c d: b→a, c→b, d→a, d→c hiding 3");
     assert_eq!(near(&["b"], 99), near(&["b"], 2));
-    assert_eq!(near(&["b", "z"], 0), "b z:  without 5");
+    assert_eq!(near(&["b", "z"], 0), "b z:  hiding 5");
+    // The glob `?` matches every stack here.
     assert_eq!(
         near(&["?"], 0),
         describe_selection(&chain(), &Selection::default()).unwrap()
@@ -148,7 +163,7 @@ fn single_star_in_a_stack_glob_does_not_cross_directories() {
     let text = [stack("live/a", "", &[]), stack("live/b/c", "", &[])].concat();
     assert_eq!(
         describe_selection(&text, &selection_near(&["live/*"], 0)).unwrap(),
-        "live/a:  without 1"
+        "live/a:  hiding 1"
     );
     assert_eq!(
         describe_selection(&text, &selection_near(&["live/**"], 0)).unwrap(),
@@ -165,27 +180,35 @@ fn realm_filter_keeps_only_edges_for_objects_in_that_realm() {
         stack("d", "one", &["c"]),
     ]
     .concat();
+    // `None` doesn't filter, and `Some("")` selects the objects without a realm.
     let in_realm =
         |realm| describe_selection(&text, &Selection::new(&[], 1, realm).unwrap()).unwrap();
     assert_eq!(in_realm(None), "a b c d: b→a, d→c");
-    assert_eq!(in_realm(Some("one")), "c d: d→c without 2");
-    assert_eq!(in_realm(Some("")), "a b: b→a without 2");
+    assert_eq!(in_realm(Some("one")), "c d: d→c hiding 2");
+    assert_eq!(in_realm(Some("")), "a b: b→a hiding 2");
     let nowhere = describe_selection(&text, &Selection::new(&[], 1, Some("two")).unwrap());
     assert_eq!(
         nowhere.unwrap_err().to_string(),
         r#"no resource is in realm "two""#
     );
+    // A stack in the realm is still hidden if it has no edges.
     let alone = stack("e", "one", &[]);
     let of_alone = describe_selection(&alone, &Selection::new(&[], 1, Some("one")).unwrap());
-    assert_eq!(of_alone.unwrap(), ":  without 1");
+    assert_eq!(of_alone.unwrap(), ":  hiding 1");
 
-    let both = text + &stack_with_bucket("x", "logs") + &stack_with_bucket("y", "logs");
-    let in_realm =
-        |realm| describe_selection(&both, &Selection::new(&[], 1, realm).unwrap()).unwrap();
-    assert_eq!(in_realm(Some("one")), "c d: d→c without 4");
-    assert_eq!(in_realm(Some("")), "a b x y: b→a, x=y of [0] without 2");
+    // Duplicates are filtered like dependencies.
+    let with_duplicate = text + &stack_with_bucket("x", "logs") + &stack_with_bucket("y", "logs");
+    let in_realm = |realm| {
+        describe_selection(&with_duplicate, &Selection::new(&[], 1, realm).unwrap()).unwrap()
+    };
+    assert_eq!(in_realm(Some("one")), "c d: d→c hiding 4");
+    assert_eq!(in_realm(Some("")), "a b x y: b→a, x=y of [0] hiding 2");
+    // A stack that is selected by name is shown even if none of its edges is in the realm.
     let near = Selection::new(&["x".to_owned()], 1, Some("one")).unwrap();
-    assert_eq!(describe_selection(&both, &near).unwrap(), "x:  without 5");
+    assert_eq!(
+        describe_selection(&with_duplicate, &near).unwrap(),
+        "x:  hiding 5"
+    );
 }
 
 #[test]
@@ -210,7 +233,7 @@ fn duplicates_are_drawn_as_edges_between_their_stacks() {
         #- a/main.tf
     "};
     assert_eq!(describe_selection(one, &all).unwrap(), "a: ");
-    // In a large group, only the first stack is connected to the others.
+    // With more than six stacks, only the first is connected to the others.
     let many: Vec<_> = ('a'..='g')
         .map(|name| stack_with_bucket(&name.to_string(), "logs"))
         .collect();
@@ -221,6 +244,7 @@ fn duplicates_are_drawn_as_edges_between_their_stacks() {
 
 #[test]
 fn json_marks_a_duplicate_that_the_next_apply_resolves() {
+    // The next apply moves the bucket in `a` to its own realm, which resolves the duplicate.
     let realm = "\n  tags = { \"gantrycd:resource-identity-realm\" = \"mine\" }\n";
     let text = formatdoc! {r#"
         #- a/main.tf
@@ -236,6 +260,7 @@ fn json_marks_a_duplicate_that_the_next_apply_resolves() {
     let document: serde_json::Value = serde_json::from_str(&document).unwrap();
     let duplicate = &document["duplicates"][0];
     assert_eq!(duplicate["when"], "until-applied");
+    // `claims` lists the resources that manage the object.
     assert_eq!(duplicate["claims"][1]["stack"], "b");
     assert_eq!(duplicate["claims"][1]["address"], "aws_s3_bucket.y");
     assert_eq!(duplicate["claims"][1]["source"]["path"], "b/main.tf");
@@ -267,6 +292,8 @@ fn dependency_that_starts_with_the_next_apply_is_marked() {
 
 #[test]
 fn dependencies_form_a_cycle_only_if_they_exist_at_the_same_time() {
+    // `b` is about to start reading the bucket of `a`. `a` already reads that of `b`, and keeps
+    // doing so if its configuration still has this data source.
     let reads = "data \"aws_s3_bucket\" \"b\" {}\n";
     let cycles = |reads: &str| {
         let text = formatdoc! {r#"
@@ -291,13 +318,6 @@ fn dependencies_form_a_cycle_only_if_they_exist_at_the_same_time() {
     assert_eq!(cycles(reads), serde_json::json!([["a", "b"]]));
     // The dependency of `a` only exists before the next apply, and that of `b` only after it.
     assert_eq!(cycles(""), serde_json::json!([]));
-}
-
-#[track_caller]
-fn render(text: &str, format: GraphFormat) -> String {
-    let snapshot = Fixture::new(text).snapshot();
-    let graph = Graph::new(&snapshot, &Selection::default()).unwrap();
-    graph.render(format, DEFAULT_LINKS)
 }
 
 #[test]
@@ -336,12 +356,14 @@ fn json_lists_the_objects_behind_each_dependency() {
     assert_eq!(document["dependencies"], expected);
     let stack = &document["stacks"][1];
     assert_eq!(stack["name"], "b");
+    // `b` has two resource instances in its state, of which one manages an object.
     assert_eq!((&stack["rows"], &stack["claims"]), (&2.into(), &1.into()));
     assert_eq!(stack["state"]["path"], "b/terraform.tfstate");
     assert_eq!(stack["source"]["path"], "b/main.tf");
 }
 
-/// A stack name with characters that need escaping in every output format.
+/// A stack name with characters that need escaping in every output format. Its `∕` only resembles a
+/// slash, since the name is also a directory.
 const ODD_NAME: &str = r#"a"b\c<d>&e`f#g;'h<∕script><!--"#;
 /// An object ID that needs escaping too.
 const ODD_ID: &str = r#"</script><!--"&"#;
@@ -421,6 +443,8 @@ fn mermaid_output_lists_stacks_and_edges_with_names_escaped() {
 
 #[test]
 fn svg_output_contains_every_stack_and_edge() {
+    // The seven stacks of the chain, plus two pairs with a duplicate. The odd pair's `b` is renamed
+    // to `o`, because the chain already has a `b`.
     let text = chain()
         + &stack_with_bucket("m", "logs")
         + &stack_with_bucket("n", "logs")
@@ -443,9 +467,10 @@ fn svg_output_contains_every_stack_and_edge() {
 }
 
 #[test]
-fn names_cannot_close_html_elements() {
+fn html_output_escapes_markup_in_stack_names_and_ids() {
     let page = render(&odd_workspace(), GraphFormat::Html);
     let count = |what: &str| page.matches(what).count();
+    // Only the page's own two scripts remain, although the name and ID contain such markup.
     assert_eq!((count("<script"), count("</script")), (2, 2));
     assert_eq!(count("<!--"), 0);
     // Browsers normalize carriage returns, which would invalidate the hashes in the page's Content

@@ -1,7 +1,7 @@
 //! Tests and shared helpers for renaming a symbol.
 //!
-//! In a fixture, `«old»` marks an occurrence that should be renamed, and `‹before→after›` marks any
-//! other expected edit.
+//! In a fixture, `#- path` starts a file and `$0` is the cursor. `«old»` marks an occurrence that
+//! should be renamed, and `‹before→after›` marks any other expected edit.
 
 mod modules;
 mod moves;
@@ -23,24 +23,30 @@ fn run(fixture: &Fixture, new: &str) -> Result<Option<Rename>, RenameRefusal> {
 /// repeated from each `«…»` occurrence, with both Unix and Windows line endings.
 #[track_caller]
 fn check_to(new: &str, text: &str) {
-    let [name, edit] = ["«(.*?)»", "(?s)‹(.*?)→(.*?)›"].map(|it| Regex::new(it).unwrap());
-    let (before, after) = (edit.replace_all(text, "$1"), edit.replace_all(text, "$2"));
-    assert!(name.is_match(text));
-    for write in [Fixture::new, Fixture::windows] {
-        let expected = write(&name.replace_all(&after, new));
-        for start in name.find_iter(&before).map(|it| it.start()) {
-            let marked = format!("{}$0{}", &before[..start], &before[start..]);
-            let fixture = write(&name.replace_all(&marked, "$1"));
+    let occurrence = Regex::new("«(.*?)»").unwrap();
+    let other_edit = Regex::new("(?s)‹(.*?)→(.*?)›").unwrap();
+    let before = other_edit.replace_all(text, "$1");
+    let after = other_edit.replace_all(text, "$2");
+    assert!(
+        occurrence.is_match(text),
+        "the fixture marks nothing to rename"
+    );
+    for build_fixture in [Fixture::new, Fixture::windows] {
+        let expected = build_fixture(&occurrence.replace_all(&after, new));
+        for start in occurrence.find_iter(&before).map(|it| it.start()) {
+            let with_cursor = format!("{}$0{}", &before[..start], &before[start..]);
+            let fixture = build_fixture(&occurrence.replace_all(&with_cursor, "$1"));
             let Ok(Some(renamed)) = run(&fixture, new) else {
-                panic!("{:?} in {marked}", run(&fixture, new));
+                panic!("{:?} in {with_cursor}", run(&fixture, new));
             };
             for file in text.lines().filter_map(|line| line.strip_prefix("#- ")) {
                 let (path, mut edits) = (fixture.path(file), renamed.edits.clone());
                 edits.retain(|edit| *edit.location.path == *path);
+                // Applying no edits just reads the expected file.
                 assert_eq!(
                     apply_edits(&path, &edits),
                     apply_edits(&expected.path(file), &[]),
-                    "{file} in {marked}"
+                    "{file} in {with_cursor}"
                 );
             }
         }
@@ -66,6 +72,7 @@ fn invalid_or_reserved_new_name_is_refused() {
     for name in ["", "1a", "a b", "a.b", "a\"", "${a}", "count", "for"] {
         assert!(run(&fixture, name).is_err(), "{name}");
     }
+    // Non-ASCII letters and hyphens are valid, and keeping the old name needs no edits.
     assert_eq!(run(&fixture, "größe-2").unwrap().unwrap().edits.len(), 1);
     assert!(run(&fixture, "old").unwrap().unwrap().edits.is_empty());
 }
@@ -87,6 +94,8 @@ fn prepare_rename_returns_the_range_of_the_name_or_the_reason_for_refusing() {
             .map_err(|it| it.to_string())
     };
     assert_eq!(prepare("local.$0a"), Ok(Some(1)));
+    // An attribute, a string, a loop variable that shadows `local`, a built-in and a map key can't
+    // be renamed.
     for code in [
         "local.a.$0b",
         "\"$0a\"",

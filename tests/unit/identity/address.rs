@@ -4,7 +4,7 @@
 use gantrycd_identity::{Address, InstanceKey, ModulePath};
 
 #[test]
-fn addresses_round_trip() {
+fn parsed_address_is_printed_unchanged() {
     for text in [
         "aws_s3_bucket.b",
         "aws_s3_bucket.b[0]",
@@ -21,12 +21,13 @@ fn addresses_round_trip() {
         let address = Address::parse(text).unwrap_or_else(|| panic!("{text}"));
         assert_eq!(address.to_string(), text);
     }
+    // The parsed key is unescaped: in HCL, `$${` stands for `${`.
     let address = Address::parse(r#"a_b.c["$${x}"]"#).unwrap();
     assert_eq!(address.key, Some(InstanceKey::Name("${x}".into())));
 }
 
 #[test]
-fn invalid_addresses_are_refused() {
+fn malformed_addresses_fail_to_parse() {
     for text in [
         "",
         "aws_s3_bucket",
@@ -41,6 +42,7 @@ fn invalid_addresses_are_refused() {
     ] {
         assert_eq!(Address::parse(text), None, "{text}");
     }
+    // A module path is valid on its own, although it isn't a resource address.
     assert!(ModulePath::parse("module.a[1].module.b").is_some());
     assert_eq!(ModulePath::parse("module.a."), None);
 }

@@ -14,34 +14,57 @@ use gantrycd_identity::{
 use gantrycd_support::fixture::check_identities;
 use indoc::indoc;
 
-/// Each line is a resource instance in the fixture format, and then its identity or `REASON by
-/// RULE`. `HERE` sets the account and region, and `PREFIX` is how they appear in an ID.
+/// Each line is a resource in the state, and after `=>` its identity, or `REASON by RULE` if it has
+/// none. `@KEY=` sets a key of the resource identity that Terraform records, `arn=` and `.NAME=`
+/// set attributes, `all-realm=` sets the realm in `tags_all`, and `␣` is a space. `HERE` sets the
+/// account and region keys, and `PREFIX` is how they appear in an ID.
 #[test]
 fn types_without_their_own_arn_are_identified_by_other_attributes() {
-    let table = indoc! {"
-        aws_s3_bucket_policy.x HERE @bucket=a&b=c%d␣é\u{7}/*      => PREFIX:bucket=a%26b%3Dc%25d%20é%07/*
+    let check = |table: &str| {
+        let table = table.replace("HERE", "@account_id=111122223333 @region=eu-west-1");
+        check_identities(&table.replace("PREFIX", "aws:111122223333:eu-west-1"));
+    };
+    // Terraform's resource identity becomes the ID. Its keys are sorted, empty ones are dropped,
+    // and values are escaped.
+    check(indoc! {"
+        aws_s3_bucket_policy.x HERE @bucket=a&b=c%d␣é\u{7}/*     => PREFIX:bucket=a%26b%3Dc%25d%20é%07/*
         aws_lambda_permission.x HERE @statement_id=s @qualifier= @function_name=f => PREFIX:function_name=f&statement_id=s
         aws_cloudwatch_log_resource_policy.x HERE @policy_name=p => PREFIX:policy_name=p
-        aws_cloudwatch_log_resource_policy.x HERE @policy_name=  => unanchored-identity by terraform-identity
         aws_nat_gateway.x HERE @id=nat-1 all-realm=r             => PREFIX:id=nat-1 in realm r
-        aws_s3_bucket_policy.x HERE                              => unanchored-identity by terraform-identity
-        aws_s3_bucket_policy.x HERE @bucket=b @region=elasticmq  => unanchored-identity by terraform-identity
-        aws_s3_bucket_policy.x HERE @bucket=b @account_id=1      => unanchored-identity by terraform-identity
-        aws_s3_bucket_policy.x HERE @bucket=b @new=              => unanchored-identity by terraform-identity
-        aws_iam_role_policy.x HERE @role=r @name=n               => unanchored-identity by terraform-identity
-        aws_s3_bucket_policy.x arn=arn:aws:s3:::b                => no-recorded-identity by terraform-identity
-        data.aws_s3_bucket_policy.x HERE @bucket=b               => no-arn by arn
-        aws_s3_bucket.x HERE @bucket=b arn=b                     => unanchored-arn by arn
-        aws_iam_access_key.x @account_id=111122223333 @id=k      => no-arn by arn
         aws_secretsmanager_secret_version.x HERE @secret_id=s @version_id=v => PREFIX:secret_id=s&version_id=v
         aws_route53_zone_association.x @account_id=111122223333 @zone_id=Z @vpc_id=v => aws:111122223333::vpc_id=v&zone_id=Z
+    "});
+    // It may not be unique if the key that names the object is empty or missing.
+    check(indoc! {"
+        aws_cloudwatch_log_resource_policy.x HERE @policy_name= => unanchored-identity by terraform-identity
+        aws_s3_bucket_policy.x HERE                             => unanchored-identity by terraform-identity
+    "});
+    // The same goes for an invalid region or account, or an unexpected key. IAM has no `region`
+    // key.
+    check(indoc! {"
+        aws_s3_bucket_policy.x HERE @bucket=b @region=elasticmq => unanchored-identity by terraform-identity
+        aws_s3_bucket_policy.x HERE @bucket=b @account_id=1     => unanchored-identity by terraform-identity
+        aws_s3_bucket_policy.x HERE @bucket=b @new=             => unanchored-identity by terraform-identity
+        aws_iam_role_policy.x HERE @role=r @name=n              => unanchored-identity by terraform-identity
+    "});
+    // Without a resource identity, such a type doesn't fall back to an ARN.
+    check(indoc! {"
+        aws_s3_bucket_policy.x arn=arn:aws:s3:::b => no-recorded-identity by terraform-identity
+    "});
+    // Data sources, types with their own ARN and access keys don't use the resource identity.
+    check(indoc! {"
+        data.aws_s3_bucket_policy.x HERE @bucket=b          => no-arn by arn
+        aws_s3_bucket.x HERE @bucket=b arn=b                => unanchored-arn by arn
+        aws_iam_access_key.x @account_id=111122223333 @id=k => no-arn by arn
+    "});
+    // Some types take their ID from another attribute, and ignore `arn`. A policy that AWS manages
+    // belongs to no account.
+    check(indoc! {"
         data.aws_secretsmanager_secret_rotation.x .secret_id=arn:aws:s3:::s => arn:aws:s3:::s
-        aws_iam_policy_attachment.x .policy_arn=arn:aws:iam::aws:policy/P   => unanchored-arn by arn-attribute
-        aws_iam_policy_attachment.x arn=arn:aws:s3:::b                      => no-arn by arn-attribute
-        aws_sqs_queue_policy.x                                              => no-id by queue-url
-    "};
-    let table = table.replace("HERE", "@account_id=111122223333 @region=eu-west-1");
-    check_identities(&table.replace("PREFIX", "aws:111122223333:eu-west-1"));
+        aws_iam_policy_attachment.x .policy_arn=arn:aws:iam::aws:policy/P => unanchored-arn by arn-attribute
+        aws_iam_policy_attachment.x arn=arn:aws:s3:::b                    => no-arn by arn-attribute
+        aws_sqs_queue_policy.x                                            => no-id by queue-url
+    "});
 }
 
 #[test]
@@ -55,6 +78,7 @@ fn queue_policy_is_identified_only_by_a_valid_sqs_url() {
             "https://sqs.cn-north-1.amazonaws.com.cn/111122223333/q",
             true,
         ),
+        // The domain doesn't match the region, or the region, account or queue name is invalid.
         (
             "https://sqs.eu-west-1.amazonaws.com.cn/111122223333/q",
             false,
@@ -66,6 +90,7 @@ fn queue_policy_is_identified_only_by_a_valid_sqs_url() {
             "https://sqs.eu-west-1.amazonaws.com/111122223333/a/b",
             false,
         ),
+        // An emulator's URL isn't unique.
         ("http://localhost:4566/000000000000/q", false),
     ] {
         let expected = if is_accepted {
@@ -101,10 +126,19 @@ fn row(address: &str, arn: Option<&str>, own: Option<RowTags>, all: Option<RowTa
     StateRow::new(Address::parse(address).unwrap(), AWS.into(), attributes)
 }
 
-/// Returns the identity as `ID` or `ID@REALM`, or else the reason why there is none. `ignored` says
-/// whether the block has an ignore comment. Also checks that tracing the rules gives the same
-/// result.
-fn outcome(row: &StateRow, ignored: bool) -> String {
+/// Returns the identity as `ID` or `ID@REALM`, or else the reason why there is none.
+fn outcome(row: &StateRow) -> String {
+    checked_outcome(row, false)
+}
+
+/// Like [`outcome`], for a resource whose block has an ignore comment.
+fn outcome_with_ignore_comment(row: &StateRow) -> String {
+    checked_outcome(row, true)
+}
+
+/// Computes an [`outcome`], and asserts that tracing the rules gives the same result, with only the
+/// last rule reaching a decision.
+fn checked_outcome(row: &StateRow, ignored: bool) -> String {
     let registry = IdentityRegistry::built_in();
     let trace = registry.rule_input(row, ignored).trace();
     let (last, passed) = trace.steps.split_last().unwrap();
@@ -132,10 +166,7 @@ fn identity_and_realm_tags_override_the_arn_or_opt_out() {
             identity: own.identity.clone().or(default[0].map(Into::into)),
             realm: own.realm.clone().or(default[1].map(Into::into)),
         };
-        outcome(
-            &row("aws_iam_role.r", Some(ROLE), Some(own), Some(all)),
-            false,
-        )
+        outcome(&row("aws_iam_role.r", Some(ROLE), Some(own), Some(all)))
     };
     let none = [None, None];
     for (own, default, expected) in [
@@ -202,29 +233,31 @@ fn identity_and_realm_tags_override_the_arn_or_opt_out() {
     }
 }
 
+/// The resource starts out with every reason to have no identity. Removing them one by one reveals
+/// the order of the rules.
 #[test]
 fn first_matching_identity_rule_takes_precedence() {
     let optout = tags(Some("null"), Some("bad realm"));
     let mut row = row("aws_cloudwatch_event_target.t", None, Some(optout), None);
     row.provider = "registry.example.com/hashicorp/aws".into();
-    assert_eq!(outcome(&row, true), "unsupported-provider");
+    assert_eq!(outcome_with_ignore_comment(&row), "unsupported-provider");
     row.provider = "registry.opentofu.org/hashicorp/aws".into();
-    assert_eq!(outcome(&row, true), "opted-out-by-comment");
-    assert_eq!(outcome(&row, false), "opted-out-by-tag");
+    assert_eq!(outcome_with_ignore_comment(&row), "opted-out-by-comment");
+    assert_eq!(outcome(&row), "opted-out-by-tag");
     row.attributes.tags = None;
     row.attributes.tags_all = Some(tags(Some("x"), Some("bad realm")).into());
-    assert_eq!(outcome(&row, false), "identity-in-default-tags");
+    assert_eq!(outcome(&row), "identity-in-default-tags");
     row.attributes.tags_all = Some(tags(None, Some("bad realm")).into());
-    assert_eq!(outcome(&row, false), "malformed-realm");
+    assert_eq!(outcome(&row), "malformed-realm");
     row.attributes.tags = Some(tags(Some("x"), Some("r")).into());
     assert_eq!(
-        outcome(&row, false),
+        outcome(&row),
         "x@r",
-        "the rules for types do not apply to a declared id"
+        "an ID in a tag takes precedence over the type's own rules"
     );
     row.attributes.tags = None;
     row.attributes.tags_all = None;
-    assert_eq!(outcome(&row, false), "foreign-arn");
+    assert_eq!(outcome(&row), "foreign-arn");
 }
 
 #[test]
@@ -237,8 +270,8 @@ fn rule_trace_lists_the_values_that_each_rule_consulted() {
     );
     row.attributes.others = [("catalog_id", "111122223333")].into_iter().collect();
     // Describes each rule as `RULE: SOURCE VALUE, …`, with `!` after a source that was decisive.
-    // Rules that weren't reached are listed by name only.
-    let shown = |row: &StateRow, ignored| {
+    // Rules that weren't reached are listed by name only. `ignored` adds an ignore comment.
+    let describe_trace = |row: &StateRow, ignored| {
         let trace = IdentityRegistry::built_in()
             .rule_input(row, ignored)
             .trace();
@@ -263,7 +296,7 @@ fn rule_trace_lists_the_values_that_each_rule_consulted() {
     };
     let no_id = "tags no identity tag, tags_all no identity tag";
     assert_eq!(
-        shown(&row, false),
+        describe_trace(&row, false),
         [
             "provider: provider! registry.terraform.io/hashicorp/aws",
             "comment: comment none that applies",
@@ -280,8 +313,9 @@ fn rule_trace_lists_the_values_that_each_rule_consulted() {
             "arn: arn! arn:aws:glue:eu-west-1:111122223333:connection/c",
         ]
     );
+    // An ignore comment decides at the second rule.
     assert_eq!(
-        shown(&row, true)[1..],
+        describe_trace(&row, true)[1..],
         [
             "comment: comment! gantrycd:resource-identity: ignore=true",
             "opt-out-tag",
@@ -296,20 +330,24 @@ fn rule_trace_lists_the_values_that_each_rule_consulted() {
             "arn",
         ]
     );
+    // Without its own tags, the realm comes from `tags_all`.
+    let realm_rule = 4;
     row.attributes.tags = None;
     assert_eq!(
-        shown(&row, false)[4],
+        describe_trace(&row, false)[realm_rule],
         "realm: tags absent or null, tags_all! default"
     );
+    // Without `tags_all`, the `tags` argument may mean something else, so it isn't used.
     row.address = Address::parse("aws_inspector_resource_group.g").unwrap();
     row.attributes.tags_all = None;
     assert_eq!(
-        shown(&row, false)[4],
+        describe_trace(&row, false)[realm_rule],
         "realm: tags not used: the resource has no `tags_all`"
     );
+    // An unsupported provider has no rules of its own.
     row.provider = "provider.aws".into();
     assert_eq!(
-        shown(&row, false),
+        describe_trace(&row, false),
         ["provider: provider! provider.aws", "comment"]
     );
 }
@@ -332,7 +370,7 @@ fn only_the_official_aws_provider_source_is_supported() {
     ] {
         let mut row = row("aws_iam_role.r", Some(ROLE), None, None);
         row.provider = source.into();
-        assert_eq!(outcome(&row, false), expected, "{source}");
+        assert_eq!(outcome(&row), expected, "{source}");
     }
 }
 
@@ -349,10 +387,11 @@ fn types_whose_arn_names_another_object_have_no_identity() {
     ] {
         for mode in ["", "data."] {
             let row = row(&format!("{mode}{resource_type}.x"), Some(ROLE), None, None);
-            assert_eq!(outcome(&row, false), "foreign-arn", "{mode}{resource_type}");
+            assert_eq!(outcome(&row), "foreign-arn", "{mode}{resource_type}");
         }
     }
-    for kept in [
+    // For contrast, these types do use their `arn` as their identity.
+    for identified_type in [
         "aws_sns_topic_policy",
         "aws_sns_topic_data_protection_policy",
         "aws_oam_sink_policy",
@@ -360,11 +399,13 @@ fn types_whose_arn_names_another_object_have_no_identity() {
         "aws_vpc_ipam_organization_admin_account",
         "aws_ses_active_receipt_rule_set",
     ] {
-        let row = row(&format!("{kept}.x"), Some(ROLE), None, None);
-        assert_eq!(outcome(&row, false), ROLE, "{kept}");
+        let row = row(&format!("{identified_type}.x"), Some(ROLE), None, None);
+        assert_eq!(outcome(&row), ROLE, "{identified_type}");
     }
 }
 
+/// A Glue ARN contains the caller's account, so it names a different object if `catalog_id` is
+/// another account.
 #[test]
 fn glue_object_has_an_identity_only_if_its_catalog_matches_the_arn_account() {
     let arn = "arn:aws:glue:eu-west-1:111122223333:database/d";
@@ -387,18 +428,15 @@ fn glue_object_has_an_identity_only_if_its_catalog_matches_the_arn_account() {
         ("aws_glue_catalog_table", None, "other-catalog"),
         ("aws_glue_connection", None, "other-catalog"),
         ("aws_glue_user_defined_function", None, "other-catalog"),
+        // A job isn't in a catalog.
         ("aws_glue_job", None, arn),
     ] {
         let mut row = row(&format!("{resource_type}.x"), Some(arn), None, None);
         row.attributes.others = catalog.iter().map(|id| ("catalog_id", *id)).collect();
-        assert_eq!(
-            outcome(&row, false),
-            expected,
-            "{resource_type} {catalog:?}"
-        );
+        assert_eq!(outcome(&row), expected, "{resource_type} {catalog:?}");
     }
     let bare = row("aws_glue_connection.x", None, None, None);
-    assert_eq!(outcome(&bare, false), "no-arn");
+    assert_eq!(outcome(&bare), "no-arn");
 }
 
 #[test]
@@ -409,10 +447,7 @@ fn missing_or_invalid_arn_yields_no_identity() {
         (Some(SENSITIVE), "unanchored-arn"),
         (Some("r"), "unanchored-arn"),
     ] {
-        assert_eq!(
-            outcome(&row("aws_iam_role.r", arn, None, None), false),
-            expected
-        );
+        assert_eq!(outcome(&row("aws_iam_role.r", arn, None, None)), expected);
     }
 }
 
@@ -427,7 +462,7 @@ fn inspector_resource_group_tags_do_not_affect_its_identity() {
         Some(selector),
         None,
     );
-    assert_eq!(outcome(&group, false), arn);
+    assert_eq!(outcome(&group), arn);
 }
 
 #[test]
@@ -435,12 +470,13 @@ fn data_source_looks_up_an_identity_but_does_not_manage_the_object() {
     let registry = IdentityRegistry::built_in();
     let read = tags(None, Some("emu"));
     let data = row("data.aws_iam_role.r", Some(ROLE), Some(read), None);
-    assert_eq!(outcome(&data, false), "data-source");
+    assert_eq!(outcome(&data), "data-source");
     let identity = registry.look_up(&data, false).unwrap();
     assert_eq!(
         (&*identity.id, identity.realm.unwrap().as_str()),
         (ROLE, "emu")
     );
+    // The second argument adds an ignore comment.
     let ignored = registry.look_up(&data, true).unwrap_err();
     assert_eq!(ignored, NoIdentity::OptedOutByComment);
 }

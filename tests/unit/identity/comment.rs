@@ -1,5 +1,6 @@
-//! Tests for recognizing the ignore comment, `# gantrycd:resource-identity: ignore=true`. A near
-//! miss is a misspelled attempt at it, which has no effect.
+//! Tests for recognizing the ignore comment, `# gantrycd:resource-identity: ignore=true`, which
+//! excludes a resource from the identity checks. A *directive* is that text within a comment. A
+//! *near miss* is a misspelled attempt at it, which has no effect.
 
 use gantrycd_identity::comment::{IGNORE_TRUE, IgnoreDirective, parse_directives};
 
@@ -11,6 +12,7 @@ fn parse_single(comment: &str) -> Option<IgnoreDirective> {
 }
 
 /// Each case is a comment, the value of `ignore`, and the text that the directive spans.
+/// `IGNORE_TRUE` is the standard spelling, without the `#`.
 #[test]
 fn valid_ignore_comments_are_parsed_with_their_value_and_span() {
     for (comment, ignore, covered) in [
@@ -77,6 +79,7 @@ fn valid_ignore_comments_are_parsed_with_their_value_and_span() {
     }
 }
 
+/// Each case is a comment and a fragment of its error message.
 #[test]
 fn misspelled_ignore_comments_explain_the_mistake() {
     for (comment, error) in [
@@ -164,6 +167,8 @@ fn misspelled_ignore_comments_report_the_intended_value_if_it_is_clear() {
         ("# gantrycd:resource-identity: ignore='False'", Some(false)),
         ("# gantrycd:resource-identity: ignore: true", Some(true)),
         ("/* gantrycd:resource-identity: ignore on */", Some(true)),
+        // The value is unclear or missing, is the start of a sentence, or belongs to another
+        // parameter.
         ("# gantrycd:resource-identity: ignore=maybe", None),
         ("# gantrycd.resource-identity: ignore=maybe", None),
         ("# gantrycd:resource-identity: ignore=", None),
@@ -207,6 +212,7 @@ fn abbreviated_ignore_comments_are_reported_as_misspelled() {
             Some(true),
         ),
         ("# ", "gantrycd:resource-identity=ignore", "", Some(true)),
+        // This may be meant to suppress a single check, so the intent is unclear.
         ("# ", "gantrycd-ls: ignore duplicate-identity", "", None),
     ] {
         let comment = format!("{before}{form}{after}");
@@ -225,14 +231,18 @@ fn prose_and_directives_for_other_tools_are_not_ignore_comments() {
         "# gantrycd ignores this",
         "# gantrycd: ignore the next one",
         "# we could let gantrycd ignore",
+        // A suppression comment, which is a different directive.
         "# gantrycd-ls: allow unused-ignore",
+        // Commented-out code, and prose about the tag.
         "# gantrycd_enabled = false",
         "# the tag gantrycd:resource-identity names the object",
         "# gantrycd:resource-identity: see the handbook",
         r#"# "gantrycd:resource-identity" = "null""#,
         r#"# gantrycd:resource-identity = "x""#,
+        // The name of the realm tag, and a sentence that starts with `ignore`.
         "# gantrycd:resource-identity-realm: ignore=true",
         "# gantrycd:resource-identity: ignore the next one, it is shared",
+        // Directives that aren't addressed to gantrycd, and comments without any.
         "# tfsec:ignore:aws-s3-enable-versioning",
         "# checkov:skip=CKV_AWS_18: ignore=true",
         "# resource-identity: ignore=true",

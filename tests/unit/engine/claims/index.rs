@@ -1,5 +1,8 @@
 //! Tests for `ClaimIndex`, which records the objects that each stack manages or reads, and finds
 //! the duplicates and dependencies between stacks.
+//!
+//! In a fixture, `#- path` starts a file, and each line of a state is a resource address followed
+//! by its attributes.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
@@ -8,7 +11,8 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
-/// `b` destroys a bucket that `c` manages and `d` reads.
+/// Stacks `b` and `c` both have the bucket `logs` in their state, and `d` reads it. The
+/// configuration of `b` no longer declares the bucket, so its next apply destroys it.
 const WORKSPACE: &str = indoc! {r#"
     #- b/main.tf
     terraform {
@@ -27,7 +31,7 @@ const WORKSPACE: &str = indoc! {r#"
 /// A stack's *facts* are its entries in the index. They are cached, so they must not contain
 /// secrets.
 #[test]
-fn index_rebuilt_from_serialized_facts_finds_the_same_conflicts() {
+fn index_rebuilt_from_serialized_entries_finds_the_same_conflicts() {
     let snapshot = Fixture::new(WORKSPACE).snapshot();
     let mut index = ClaimIndex::default();
     for stack in snapshot.stacks.plan_all().rev() {
@@ -40,18 +44,16 @@ fn index_rebuilt_from_serialized_facts_finds_the_same_conflicts() {
     }
     assert_eq!(index.duplicates, snapshot.claims.duplicates);
     assert!(index.dependencies().eq(snapshot.dependencies()));
-    let (key, group) = index.duplicates.get_min().unwrap();
-    assert_eq!(group.harm(), Some(Harm::Destroys));
-    let owner = index.managers_of(key)[0].row();
-    let readers = readers_of(&index, index.facts(owner.stack), owner.row, key);
-    assert_eq!(
-        broken_readers(&index, owner, &readers)
-            .unwrap()
-            .consumer_stacks()[0]
-            .name(),
-        "d"
-    );
 
+    // The rebuilt index shows that `b` destroys the bucket, which breaks `d`.
+    let (bucket, duplicate) = index.duplicates.get_min().unwrap();
+    assert_eq!(duplicate.harm(), Some(Harm::Destroys));
+    let owner = index.managers_of(bucket)[0].row();
+    let readers = readers_of(&index, index.facts(owner.stack), owner.row, bucket);
+    let conflict = broken_readers(&index, owner, &readers).unwrap();
+    assert_eq!(conflict.consumer_stacks()[0].name(), "d");
+
+    // Once `b` is removed from the index, only the dependency of `d` on `c` remains.
     update_index(&mut index, vec![(StackId::new("b"), None)]);
     assert!(index.duplicates.is_empty() && index.removed_objects.is_empty());
     assert_eq!(index.dependencies().count(), 1);
@@ -70,6 +72,7 @@ fn adding_an_unrelated_stack_or_comment_does_not_recompute_duplicates() {
     workspace.open_document(&fixture.path("a/main.tf"), backend);
     workspace.open_document(&fixture.path("b/notes.tf"), Source::new("# a comment\n"));
     let (after, diff) = analyzer.update(&mut workspace);
+    // The new stack `a` was noticed, yet both snapshots share the same map of duplicates.
     assert!(diff.stack_list_changed);
     assert!(before.claims.duplicates.ptr_eq(&after.claims.duplicates));
 }

@@ -1,17 +1,24 @@
 //! Tests for finding the stack whose state a `terraform_remote_state` data source reads.
 //!
-//! Stack `web` tries to read the state of `net`. The result `net Always` means that it depends on
-//! `net` both now and after the next apply, and `""` that no stack matches.
+//! Stack `web` tries to read the state of `net`. A result names the stack that matches, and says
+//! when the dependency exists: `Always`, only `UntilApply` or only `AfterApply`. It is empty if no
+//! stack matches. `net@blue` is `net` with the Terraform workspace or backend file `blue`.
+//!
+//! In a fixture, `#- path` starts a file, and each line of a state is a resource address followed
+//! by its attributes. A `^^^ code: text` line expects a finding above it whose message contains
+//! `text`.
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
 use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 
+/// The location of the state of `net` in most tests.
 const S3: &str = r#"bucket = "b", key = "k""#;
 
 /// Returns a `terraform` block with a backend. `arguments` are separated by commas, so that the
-/// same string can be passed to [`data`].
+/// same string can be passed to [`remote_state`]. A map argument, such as `workspaces`, becomes a
+/// block.
 fn backend(kind: &str, arguments: &str) -> String {
     let arguments = arguments.replace(", ", "\n").replace("= {", "{");
     formatdoc! {r#"
@@ -24,7 +31,7 @@ fn backend(kind: &str, arguments: &str) -> String {
 }
 
 /// Returns a `terraform_remote_state` data source. `more` is an extra line for its body.
-fn data(kind: &str, config: &str, more: &str) -> String {
+fn remote_state(kind: &str, config: &str, more: &str) -> String {
     formatdoc! {r#"
         data "terraform_remote_state" "x" {{
           backend = "{kind}"
@@ -35,7 +42,7 @@ fn data(kind: &str, config: &str, more: &str) -> String {
 }
 
 /// Builds the stacks `net` and `web` from their blocks, which may be followed by more files.
-fn workspace(net: &str, web: &str) -> Fixture {
+fn net_and_web(net: &str, web: &str) -> Fixture {
     Fixture::new(&formatdoc! {r#"
         #- net/main.tf
         resource "aws_vpc" "v" {{}}
@@ -59,9 +66,9 @@ fn describe(snapshot: &Snapshot) -> String {
     lines.collect::<Vec<_>>().join(", ")
 }
 
-/// Builds a [`workspace`] and [describes](describe) its dependencies.
-fn owners(net: &str, web: &str) -> String {
-    describe(&workspace(net, web).snapshot())
+/// Builds a [`net_and_web`] fixture and [describes](describe) its dependencies.
+fn dependencies(net: &str, web: &str) -> String {
+    describe(&net_and_web(net, web).snapshot())
 }
 
 #[test]
@@ -107,8 +114,10 @@ fn remote_state_matches_only_if_every_location_argument_is_known_and_equal() {
         ),
         ("local", r#"path = "../states/net""#),
     ] {
-        let find =
-            |owner: &str, reader: &str| owners(&backend(kind, owner), &data(kind, reader, ""));
+        let find = |owner: &str, reader: &str| {
+            dependencies(&backend(kind, owner), &remote_state(kind, reader, ""))
+        };
+        // Arguments that don't locate the state may differ or be unknown.
         let locked = format!("{arguments}, lock = true");
         assert_eq!(
             find(&locked, &format!("{arguments}, token = var.token")),
@@ -124,19 +133,28 @@ fn remote_state_matches_only_if_every_location_argument_is_known_and_equal() {
             assert_eq!(find(&unknown, &unknown), "", "{unknown}");
         }
     }
-    assert_eq!(owners(&backend("oss", S3), &data("cos", S3, "")), "");
+    // Different types of backend never match.
+    assert_eq!(
+        dependencies(&backend("oss", S3), &remote_state("cos", S3, "")),
+        ""
+    );
+    // Neither do two locations that are equally incomplete.
     for partial in ["", r#"bucket = "", key = """#] {
         assert_eq!(
-            owners(&backend("s3", partial), &data("s3", partial, "")),
+            dependencies(&backend("s3", partial), &remote_state("s3", partial, "")),
             ""
         );
     }
 }
 
 #[test]
-fn same_bucket_and_key_match_only_on_the_same_server() {
+fn remote_state_matches_only_a_backend_on_the_same_storage_service() {
     let kubeconfig = r#"secret_suffix = "s", config_path = "kubeconfig""#;
+    // Each case is the backend type, the extra arguments of the backend and of the data source, and
+    // the result. Both also get the arguments in `S3`, which `pg` and `kubernetes` ignore.
     for (kind, owner, reader, expected) in [
+        // A bucket name is unique within an AWS partition, so the region only matters if it is in
+        // another one, such as China.
         (
             "s3",
             r#"region = "eu-west-1""#,
@@ -149,6 +167,7 @@ fn same_bucket_and_key_match_only_on_the_same_server() {
             r#"region = "eu-west-1""#,
             "",
         ),
+        // A custom endpoint must be the same, however it is spelled.
         (
             "s3",
             r#"endpoint = "e""#,
@@ -162,6 +181,7 @@ fn same_bucket_and_key_match_only_on_the_same_server() {
             r#"endpoint = "https://e""#,
             "net Always",
         ),
+        // PostgreSQL needs the same host and database, and both must be given.
         (
             "pg",
             r#"conn_str = "host=h dbname=d user=a""#,
@@ -180,13 +200,15 @@ fn same_bucket_and_key_match_only_on_the_same_server() {
             r#"conn_str = "dbname=d""#,
             "",
         ),
+        // The default prefix is `env:`.
         ("oss", "", r#"prefix = "env:""#, "net Always"),
         ("oss", "", r#"prefix = """#, ""),
+        // The relative path refers to a different file in each stack.
         ("kubernetes", kubeconfig, kubeconfig, ""),
     ] {
         let net = backend(kind, &format!("{S3}, {owner}"));
-        let web = data(kind, &format!("{S3}, {reader}"), "");
-        assert_eq!(owners(&net, &web), expected, "{web}");
+        let web = remote_state(kind, &format!("{S3}, {reader}"), "");
+        assert_eq!(dependencies(&net, &web), expected, "{web}");
     }
 }
 
@@ -194,9 +216,10 @@ fn same_bucket_and_key_match_only_on_the_same_server() {
 fn equivalent_spellings_of_a_backend_match_the_same_stack() {
     let cloud = r#"organization = "o", workspaces = { name = "n" }"#;
     for (net, web) in [
+        // Without a backend, the state is in `terraform.tfstate`.
         (
             String::new(),
-            data(
+            remote_state(
                 "local",
                 r#"path = "${path.module}/../net/terraform.tfstate""#,
                 "",
@@ -204,33 +227,39 @@ fn equivalent_spellings_of_a_backend_match_the_same_stack() {
         ),
         (
             backend("local", r#"path = "x""#),
-            data("local", r#"path = "../net/x""#, ""),
+            remote_state("local", r#"path = "../net/x""#, ""),
         ),
+        // A `cloud` block is read through the `remote` backend.
         (
             backend("remote", cloud).replace(r#"backend "remote""#, "cloud"),
-            data("remote", cloud, ""),
+            remote_state("remote", cloud, ""),
         ),
+        // Credentials and connection options don't locate the state.
         (
             backend("pg", r#"conn_str = "postgres://a:secret@host/db""#),
-            data(
+            remote_state(
                 "pg",
                 r#"conn_str = "postgres://b@host/db?sslmode=require""#,
                 "",
             ),
         ),
     ] {
-        assert_eq!(owners(&net, &web), "net Always", "{web}");
+        assert_eq!(dependencies(&net, &web), "net Always", "{web}");
     }
     // The same relative path refers to a different file in each stack.
     let relative = r#"path = "x""#;
     assert_eq!(
-        owners(&backend("local", relative), &data("local", relative, "")),
+        dependencies(
+            &backend("local", relative),
+            &remote_state("local", relative, "")
+        ),
         ""
     );
 }
 
 #[test]
 fn workspace_argument_selects_the_stack_of_that_terraform_workspace() {
+    // `net` only has state for the Terraform workspace `blue`.
     let net = backend("s3", S3) + "#- net/terraform.tfstate.d/blue/terraform.tfstate\naws_vpc.v\n";
     for (config, workspace, expected) in [
         (S3, r#"workspace = "blue""#, "net@blue Always"),
@@ -243,7 +272,7 @@ fn workspace_argument_selects_the_stack_of_that_terraform_workspace() {
         (S3, "workspace = var.unknown", ""),
     ] {
         assert_eq!(
-            owners(&net, &data("s3", config, workspace)),
+            dependencies(&net, &remote_state("s3", config, workspace)),
             expected,
             "{workspace}"
         );
@@ -254,6 +283,8 @@ fn workspace_argument_selects_the_stack_of_that_terraform_workspace() {
 fn remote_state_can_select_a_workspace_by_its_full_storage_key() {
     let blue = "#- net/terraform.tfstate.d/blue/terraform.tfstate\naws_vpc.v\n";
     let azure = r#"storage_account_name = "a", container_name = "c""#;
+    // Each case is the backend type, the arguments that both sides share, those of the backend, and
+    // those by which the data source spells out where the workspace `blue` is stored.
     for (kind, common, owner, reader) in [
         (
             "s3",
@@ -288,44 +319,54 @@ fn remote_state_can_select_a_workspace_by_its_full_storage_key() {
         ),
     ] {
         let net = backend(kind, &format!("{common}, {owner}"));
-        let web = data(kind, &format!("{common}, {reader}"), "");
+        let web = remote_state(kind, &format!("{common}, {reader}"), "");
         assert_eq!(
-            owners(&(net.clone() + blue), &web),
+            dependencies(&(net.clone() + blue), &web),
             "net@blue Always",
             "{kind}"
         );
-        assert_eq!(owners(&net, &web), "net Always", "{kind}");
-        assert_eq!(owners(&net, &web.replace("blue", "blue/x")), "", "{kind}");
+        // Without state for `blue`, the dependency is on `net` itself.
+        assert_eq!(dependencies(&net, &web), "net Always", "{kind}");
+        // A workspace name can't contain a slash.
+        assert_eq!(
+            dependencies(&net, &web.replace("blue", "blue/x")),
+            "",
+            "{kind}"
+        );
     }
 }
 
 #[test]
-fn reading_an_unknown_workspace_reports_no_cycle_and_needs_a_unique_match() {
+fn reading_an_unfetched_workspace_is_a_dependency_but_not_a_cycle() {
     let (other, in_prod) = (r#"bucket = "b", key = "web""#, r#"workspace = "prod""#);
-    let net = backend("s3", S3) + &data("s3", other, "");
-    let web = backend("s3", other) + &data("s3", S3, in_prod);
+    // The stacks read each other, but `web` reads the workspace `prod`, which may not be the one
+    // that reads `web`. `check` therefore expects no findings.
+    let net = backend("s3", S3) + &remote_state("s3", other, "");
+    let web = backend("s3", other) + &remote_state("s3", S3, in_prod);
     check(&formatdoc! {"
         #- net/main.tf
         {net}#- web/main.tf
         {web}"});
-    assert_eq!(owners(&net, &web), "web Always, net Always");
+    assert_eq!(dependencies(&net, &web), "web Always, net Always");
 
+    // Nothing matches if a second stack has the same backend, or if the backend selects its
+    // workspaces by tags.
     let twin = format!("{}#- twin/main.tf\n{0}", backend("s3", S3));
-    assert_eq!(owners(&twin, &data("s3", S3, in_prod)), "");
+    assert_eq!(dependencies(&twin, &remote_state("s3", S3, in_prod)), "");
     let tagged = backend(
         "remote",
         r#"organization = "o", workspaces = { tags = ["t"] }"#,
     );
-    let named = data(
+    let named = remote_state(
         "remote",
         r#"organization = "o", workspaces = { name = "n" }"#,
         "",
     );
-    assert_eq!(owners(&tagged, &named), "");
+    assert_eq!(dependencies(&tagged, &named), "");
 }
 
 #[test]
-fn a_backend_can_use_locals_and_variables() {
+fn backend_key_is_evaluated_from_locals_and_variables() {
     let computed = backend("s3", r#"bucket = "b", key = local.key"#);
     for (rest, expected) in [
         ("locals { key = \"k\" }\n", "net Always"),
@@ -345,6 +386,7 @@ fn a_backend_can_use_locals_and_variables() {
             "#},
             "net Always",
         ),
+        // `x.tfvars` could override the default through `-var-file`, so the key is unknown.
         (
             indoc! {r#"
                 locals { key = var.key }
@@ -354,10 +396,11 @@ fn a_backend_can_use_locals_and_variables() {
             "#},
             "",
         ),
+        // A cyclic local is unknown too.
         ("locals { key = local.key }\n", ""),
     ] {
         assert_eq!(
-            owners(&(computed.clone() + rest), &data("s3", S3, "")),
+            dependencies(&(computed.clone() + rest), &remote_state("s3", S3, "")),
             expected,
             "{rest}"
         );
@@ -365,7 +408,7 @@ fn a_backend_can_use_locals_and_variables() {
 }
 
 #[test]
-fn a_backend_file_completes_the_backend_block() {
+fn remote_state_matches_a_bucket_set_in_a_tfbackend_file() {
     let files = indoc! {r#"
         #- net/dev.tfbackend
         bucket = "other"
@@ -373,28 +416,38 @@ fn a_backend_file_completes_the_backend_block() {
         bucket = "b"
     "#};
     let net = backend("s3", r#"key = "k""#) + files;
-    assert_eq!(owners(&net, &data("s3", S3, "")), "net@prod Always");
+    assert_eq!(
+        dependencies(&net, &remote_state("s3", S3, "")),
+        "net@prod Always"
+    );
     // `dev` is the name of a backend file, not of a Terraform workspace.
-    let in_dev = data("s3", S3, r#"workspace = "dev""#);
-    assert_eq!(owners(&net, &in_dev), "net@prod Always");
+    let in_dev = remote_state("s3", S3, r#"workspace = "dev""#);
+    assert_eq!(dependencies(&net, &in_dev), "net@prod Always");
 }
 
 #[test]
 fn count_and_state_decide_whether_a_dependency_exists_before_or_after_apply() {
-    let recorded = "#- web/terraform.tfstate\ndata.terraform_remote_state.x[0]\n";
+    let state_with_one_instance = "#- web/terraform.tfstate\ndata.terraform_remote_state.x[0]\n";
+    // Each case is a line in the data source, what follows the data source, and the result.
     for (more, rest, expected) in [
-        ("count = 1", recorded, "net Always"),
-        ("count = 2", recorded, "net Always, net AfterApply"),
-        ("count = 0", recorded, "net UntilApply"),
-        ("count = var.unknown", recorded, "net Always"),
+        ("count = 1", state_with_one_instance, "net Always"),
+        (
+            "count = 2",
+            state_with_one_instance,
+            "net Always, net AfterApply",
+        ),
+        ("count = 0", state_with_one_instance, "net UntilApply"),
+        // If `count` is unknown, only the state shows whether there is an instance.
+        ("count = var.unknown", state_with_one_instance, "net Always"),
         ("count = var.unknown", "", ""),
+        // The data source is disabled or ignored.
         ("count = 0", "", ""),
         ("# gantrycd:resource-identity: ignore=true", "", ""),
         // `web` reads its own state.
         ("", &backend("s3", S3), ""),
     ] {
         assert_eq!(
-            owners(&backend("s3", S3), &(data("s3", S3, more) + rest)),
+            dependencies(&backend("s3", S3), &(remote_state("s3", S3, more) + rest)),
             expected,
             "{more}"
         );
@@ -415,32 +468,39 @@ fn dependency_is_updated_when_the_data_source_or_the_backend_is_edited() {
     let web = formatdoc! {"
         {calls}#- n/main.tf
         #- m/main.tf
-        {}", data("s3", S3, "")};
-    let fixture = workspace(&backend("s3", S3), &web);
+        {}", remote_state("s3", S3, "")};
+    let fixture = net_and_web(&backend("s3", S3), &web);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     analyzer.update(&mut workspace);
-    // The last column is the number of resource instances in `web`.
-    for (file, text, expected, row_count) in [
+    // The data source is in module `m`. The edits build on each other, and each one replaces a
+    // file.
+    for (file, text, expected, instances_in_web) in [
         (
             "n/main.tf",
             "# another module\n".to_owned(),
             "net Always",
             1,
         ),
+        // Another Terraform workspace of the same backend still belongs to `net`.
         (
             "m/main.tf",
-            data("s3", S3, r#"workspace = "blue""#),
+            remote_state("s3", S3, r#"workspace = "blue""#),
             "net Always",
             1,
         ),
+        // `net` moves its state, the data source follows it, and is finally deleted.
         ("net/main.tf", backend("s3", other), "", 1),
-        ("m/main.tf", data("s3", other, ""), "net Always", 1),
+        ("m/main.tf", remote_state("s3", other, ""), "net Always", 1),
         ("m/main.tf", String::new(), "", 0),
     ] {
         workspace.open_document(&fixture.path(file), Source::new(&text));
         let (snapshot, _) = analyzer.update(&mut workspace);
         assert_eq!(describe(&snapshot), expected, "{text}");
-        assert_eq!(snapshot.stacks.plan_at(1).rows.len(), row_count, "{text}");
+        assert_eq!(
+            snapshot.stacks.plan_at(1).rows.len(),
+            instances_in_web,
+            "{text}"
+        );
     }
 }
 

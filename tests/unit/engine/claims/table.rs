@@ -27,20 +27,25 @@ fn table(entries: &[ClaimEntry]) -> ClaimTable {
 
 #[test]
 fn replacing_entries_gives_the_same_table_as_building_it_afresh() {
+    // 500 entries share 40 hashes. The first 200 are replaced by 30 with the hashes 0, 3, 6, ….
     let all: Vec<_> = (0..500).map(|row| entry(row % 40, row)).collect();
     let (old, kept) = all.split_at(200);
     let new: Vec<_> = (0..30).map(|row| entry(row * 3, 1000 + row)).collect();
-    let mut shards = table(&all);
-    let before = shards.clone();
-    shards.replace(&sorted(old), &sorted(&new));
-    assert_eq!(shards.0, table(&[kept, &new].concat()).0);
-    assert_eq!(before.0, table(&all).0, "a clone is left alone");
-    let same_hash = shards.with_hash(3 << 50);
-    assert!(same_hash.iter().all(|entry| entry.hash == 3 << 50) && same_hash.contains(&new[1]));
-    assert_eq!(
-        Vec::from_iter(shards.0).concat().len(),
-        kept.len() + new.len()
-    );
+    let mut updated = table(&all);
+    let earlier_clone = updated.clone();
+    updated.replace(&sorted(old), &sorted(&new));
+
+    // The table's only field is its list of shards.
+    assert_eq!(updated.0, table(&[kept, &new].concat()).0);
+    assert_eq!(earlier_clone.0, table(&all).0, "a clone is left alone");
+
+    // A new entry can be looked up by its hash.
+    let added = new[1];
+    let found = updated.with_hash(added.hash);
+    assert!(found.iter().all(|entry| entry.hash == added.hash) && found.contains(&added));
+
+    let entry_count = Vec::from_iter(updated.0).concat().len();
+    assert_eq!(entry_count, kept.len() + new.len());
 }
 
 #[test]
@@ -52,6 +57,7 @@ fn filter_shared_keeps_only_entries_whose_hash_occurs_more_than_once() {
         entry(9, 3),
         entry(9, 4),
     ]);
-    let asked = sorted(&[entry(1, 0), entry(2, 2), entry(3, 5), entry(9, 6)]);
-    assert_eq!(table.filter_shared(&asked), [entry(2, 2), entry(9, 6)]);
+    // Only the hashes 2 and 9 occur twice in the table. A candidate needn't be in the table itself.
+    let candidates = sorted(&[entry(1, 0), entry(2, 2), entry(3, 5), entry(9, 6)]);
+    assert_eq!(table.filter_shared(&candidates), [entry(2, 2), entry(9, 6)]);
 }

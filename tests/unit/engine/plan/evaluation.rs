@@ -1,4 +1,6 @@
 //! Tests for evaluating expressions in the context of a stack.
+//!
+//! In a fixture, `#- path` starts a file. `aws_x` is a made-up resource type.
 
 mod computed;
 mod declarations;
@@ -14,7 +16,7 @@ use indoc::formatdoc;
 
 /// Evaluates an argument of the resource at `address` in the fixture's only stack. Returns `None`
 /// unless the value is a known string.
-pub(super) fn text(fixture: &str, address: &str, argument: &str) -> Option<String> {
+pub(super) fn evaluate_string(fixture: &str, address: &str, argument: &str) -> Option<String> {
     let fixture = Fixture::new(fixture);
     let snapshot = fixture.snapshot();
     let address = Address::parse(address).unwrap();
@@ -24,9 +26,10 @@ pub(super) fn text(fixture: &str, address: &str, argument: &str) -> Option<Strin
 
 #[test]
 fn reference_cycles_and_very_long_chains_evaluate_to_unknown() {
-    let mut chain = String::new();
+    // `local.l0` refers to `local.l1`, and so on.
+    let mut long_chain = String::new();
     for at in 0..10_000 {
-        chain += &formatdoc! {"
+        long_chain += &formatdoc! {"
             locals {{
               l{at} = local.l{}
             }}
@@ -56,24 +59,34 @@ fn reference_cycles_and_very_long_chains_evaluate_to_unknown() {
           name     = aws_x.r["a"].name
         }}
         resource "aws_x" "t" {{
-          name  = aws_x.t.name
-          a     = local.a
-          self  = local.self.x
-          m     = module.m[0].out
-          n     = module.n.out
-          chain = local.l0
-          fine  = var.v
+          name       = aws_x.t.name
+          a          = local.a
+          self       = local.self.x
+          m          = module.m[0].out
+          n          = module.n.out
+          long_chain = local.l0
+          fine       = var.v
         }}
-        {chain}
+        {long_chain}
         #- m/main.tf
         variable "in" {{}}
         output "out" {{
           value = var.in
         }}
     "#};
-    for argument in ["name", "a", "self", "m", "n", "chain"] {
-        assert_eq!(text(&fixture, "aws_x.t", argument), None, "{argument}");
+    // Apart from the long chain, each argument leads into a cycle through a resource, locals or a
+    // module call.
+    for argument in ["name", "a", "self", "m", "n", "long_chain"] {
+        assert_eq!(
+            evaluate_string(&fixture, "aws_x.t", argument),
+            None,
+            "{argument}"
+        );
     }
-    assert_eq!(text(&fixture, r#"aws_x.r["a"]"#, "name"), None);
-    assert_eq!(text(&fixture, "aws_x.t", "fine").as_deref(), Some("v"));
+    assert_eq!(evaluate_string(&fixture, r#"aws_x.r["a"]"#, "name"), None);
+    // The cycles don't affect the block's other arguments.
+    assert_eq!(
+        evaluate_string(&fixture, "aws_x.t", "fine").as_deref(),
+        Some("v")
+    );
 }

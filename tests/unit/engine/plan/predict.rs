@@ -1,5 +1,10 @@
-//! Tests for predicting what the next apply changes. To keep the tables compact, `;` stands for a
-//! line break in the fixtures, and `HERE` for the region and account in an ARN.
+//! Tests for predicting what the next apply does to a resource, by comparing its block with the
+//! state.
+//!
+//! In a fixture, `#- path` starts a file. A line of state is a resource address, followed by
+//! `arn=…`, other attributes as `.NAME=…`, and the keys of Terraform's resource identity as
+//! `@KEY=…`. The current name of an object is usually read from its ARN. Variables without a value
+//! are unknown.
 
 mod data_sources;
 mod edits;
@@ -14,19 +19,18 @@ use indoc::{formatdoc, indoc};
 
 const PROVIDER: &str = "provider \"aws\" { region = \"eu-west-1\" }\n";
 /// The log group `/shop/app`, as a line of a fixture's state.
-const LOGS: &str = "aws_cloudwatch_log_group.x arn=arn:aws:logs:HERE:log-group:/shop/app";
+const LOGS: &str =
+    "aws_cloudwatch_log_group.x arn=arn:aws:logs:eu-west-1:111122223333:log-group:/shop/app";
 
-/// Returns the predicted change for each resource instance in a stack whose state is `rows`.
-fn changes(configuration: &str, rows: &str) -> Vec<Change> {
+/// Returns the predicted change for each resource instance in a stack: first those in `state`, and
+/// then the new ones.
+fn changes(configuration: &str, state: &str) -> Vec<Change> {
     let text = formatdoc! {"
         #- terraform.tfstate
-        {rows}
+        {state}
         #- main.tf
         {configuration}
     "};
-    let text = text
-        .replace(';', "\n")
-        .replace("HERE", "eu-west-1:111122223333");
     let snapshot = Fixture::new(&text).snapshot();
     snapshot
         .stacks
@@ -38,15 +42,16 @@ fn changes(configuration: &str, rows: &str) -> Vec<Change> {
         .collect()
 }
 
-/// Returns the predicted change for the resource in the state line `row`, if its block contains
-/// `arguments` and is followed by `more`.
-fn change(row: &str, arguments: &str, more: &str) -> Change {
-    let (resource_type, _) = row.split_once('.').unwrap();
-    changes(
-        &format!(r#"resource "{resource_type}" "x" {{;{arguments};}};{more}"#),
-        row,
-    )
-    .remove(0)
+/// Returns the predicted change for the only resource in `state`, if its block contains `arguments`
+/// and is followed by `more`.
+fn change(state: &str, arguments: &str, more: &str) -> Change {
+    let (resource_type, _) = state.split_once('.').unwrap();
+    let configuration = formatdoc! {r#"
+        resource "{resource_type}" "x" {{
+          {arguments}
+        }}
+        {more}"#};
+    changes(&configuration, state).remove(0)
 }
 
 /// Returns the resource's ID after the apply, if it changes to a known one.
@@ -57,12 +62,12 @@ fn planned_id(change: &Change) -> Option<&str> {
     }
 }
 
-/// Checks predictions for the resource in the state line `row`. Each case is the block's arguments,
-/// the expected action, and the explanation given for it.
+/// Checks predictions for the only resource in `state`. Each case is the block's arguments, the
+/// expected action, and the explanation given for it.
 #[track_caller]
-fn check_causes(row: &str, cases: &[(&str, Action, &str)]) {
+fn check_causes(state: &str, cases: &[(&str, Action, &str)]) {
     for (arguments, action, cause) in cases {
-        let change = change(row, arguments, PROVIDER);
+        let change = change(state, arguments, PROVIDER);
         let found = change.evidence.describe_cause().unwrap_or_default();
         assert_eq!((change.action, &*found), (*action, *cause), "{arguments}");
     }
@@ -70,18 +75,40 @@ fn check_causes(row: &str, cases: &[(&str, Action, &str)]) {
 
 #[test]
 fn replacement_or_destruction_names_the_argument_that_causes_it() {
+    // The state has instance 1 of an object with the key `b/c` in the bucket `a`. The provider
+    // removes extra slashes from a key.
     check_causes(
         "aws_s3_object.x[1] arn=arn:aws:s3:::a/b/c",
         &[
-            (r#"count = 2;bucket = "a";key = "b/c""#, Keep, ""),
-            (r#"count = 2;bucket = "a";key = "/b//c""#, Keep, ""),
             (
-                r#"count = 2;bucket = "z";key = "b/c""#,
+                indoc! {r#"
+                    count = 2
+                    bucket = "a"
+                    key = "b/c""#},
+                Keep,
+                "",
+            ),
+            (
+                indoc! {r#"
+                    count = 2
+                    bucket = "a"
+                    key = "/b//c""#},
+                Keep,
+                "",
+            ),
+            (
+                indoc! {r#"
+                    count = 2
+                    bucket = "z"
+                    key = "b/c""#},
                 Replace,
                 "`bucket` changes",
             ),
             (
-                r#"count = 2;bucket = var.b;key = "c""#,
+                indoc! {r#"
+                    count = 2
+                    bucket = var.b
+                    key = "c""#},
                 Replace,
                 "`key` changes",
             ),
@@ -118,22 +145,38 @@ fn replacement_or_destruction_names_the_argument_that_causes_it() {
 
 #[test]
 fn iam_user_is_renamed_in_place_but_a_role_is_replaced() {
+    // The user is called `ci` and has the path `/a/b/`. An omitted or null `path` means `/`.
     let user = "aws_iam_user.x arn=arn:aws:iam::111122223333:user/a/b/ci";
     check_causes(
         user,
         &[
-            (r#"name = "ci";path = "/a/b/""#, Keep, ""),
-            (r#"name = "i";path = "/a/b/""#, Rename, "`name` changes"),
+            (
+                indoc! {r#"
+                    name = "ci"
+                    path = "/a/b/""#},
+                Keep,
+                "",
+            ),
+            (
+                indoc! {r#"
+                    name = "i"
+                    path = "/a/b/""#},
+                Rename,
+                "`name` changes",
+            ),
             (r#"name = "ci""#, Rename, "`path` changes"),
             ("path = null", Rename, "`path` changes"),
             ("path = var.p", Keep, ""),
             (
-                r#"name = "ci";lifecycle { ignore_changes = [path] }"#,
+                indoc! {r#"
+                    name = "ci"
+                    lifecycle { ignore_changes = [path] }"#},
                 Keep,
                 "",
             ),
         ],
     );
+    // A tainted user is replaced anyway, and a role can't be renamed.
     for replaced in [format!("{user} tainted"), user.replace("user", "role")] {
         check_causes(&replaced, &[(r#"name = "ci""#, Replace, "`path` changes")]);
     }
@@ -141,12 +184,15 @@ fn iam_user_is_renamed_in_place_but_a_role_is_replaced() {
 
 #[test]
 fn omitting_an_argument_that_the_provider_computes_is_not_a_change() {
+    // The service `web` is in the cluster `shop`.
     check_causes(
-        "aws_ecs_service.x arn=arn:aws:ecs:HERE:service/shop/web",
+        "aws_ecs_service.x arn=arn:aws:ecs:eu-west-1:111122223333:service/shop/web",
         &[
             (r#"name = "web""#, Keep, ""),
             (
-                r#"name = "web";cluster = "default""#,
+                indoc! {r#"
+                    name = "web"
+                    cluster = "default""#},
                 Replace,
                 "`cluster` changes",
             ),
@@ -156,14 +202,17 @@ fn omitting_an_argument_that_the_provider_computes_is_not_a_change() {
 
 #[test]
 fn name_is_compared_even_if_the_id_also_has_generated_parts() {
-    for row in [
-        "aws_secretsmanager_secret.x arn=arn:aws:secretsmanager:HERE:secret:shop-db-Ab12Cd",
-        "aws_lb.x arn=arn:aws:elasticloadbalancing:HERE:loadbalancer/app/shop-db/50dc6c49",
-        "aws_wafv2_ip_set.x arn=arn:aws:wafv2:HERE:regional/ipset/shop-db/a1-b2",
+    // Each object is called `shop-db`, which is only one part of its ID.
+    for state in [
+        "aws_secretsmanager_secret.x \
+         arn=arn:aws:secretsmanager:eu-west-1:111122223333:secret:shop-db-Ab12Cd",
+        "aws_lb.x \
+         arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/shop-db/50dc6c49",
+        "aws_wafv2_ip_set.x arn=arn:aws:wafv2:eu-west-1:111122223333:regional/ipset/shop-db/a1-b2",
         "aws_iam_role_policy.x @account_id=111122223333 @role=r @name=shop-db",
     ] {
         check_causes(
-            row,
+            state,
             &[
                 (r#"name = "shop-db""#, Keep, ""),
                 (r#"name_prefix = "shop""#, Replace, "`name_prefix` changes"),
@@ -175,18 +224,20 @@ fn name_is_compared_even_if_the_id_also_has_generated_parts() {
 
 #[test]
 fn end_of_a_secret_name_is_not_mistaken_for_its_random_suffix() {
-    let row = "aws_secretsmanager_secret.x arn=arn:aws:secretsmanager:HERE:secret:shop-db";
-    check_causes(row, &[(r#"name = "shop-db""#, Keep, "")]);
+    // A secret's ARN normally ends in a random suffix such as `-Ab12Cd`, but `-db` isn't one.
+    let state = "aws_secretsmanager_secret.x \
+                 arn=arn:aws:secretsmanager:eu-west-1:111122223333:secret:shop-db";
+    check_causes(state, &[(r#"name = "shop-db""#, Keep, "")]);
 }
 
 #[test]
 fn equivalent_spellings_of_a_dns_name_do_not_force_replacement() {
     for recorded in ["www", "www.shop.test"] {
-        let row = format!(
+        let state = format!(
             "aws_route53_record.x @account_id=111122223333 @zone_id=Z @type=A @name={recorded}"
         );
         check_causes(
-            &row,
+            &state,
             &[
                 (r#"name = "WWW.shop.test.""#, Keep, ""),
                 (r#"name = "www""#, Keep, ""),
@@ -208,12 +259,14 @@ fn partly_unknown_name_forces_replacement_if_its_known_parts_differ() {
     "#};
     // The name in the state is `/shop/app`, and `var.p` may be overridden with any value.
     for (name, expected) in [
+        // No value of `var.p` makes these end in `/app`.
         (r#""/${var.p}/web""#, Replace),
         (r#""/${local.web}""#, Replace),
         (r#"format("/%s/%s", var.p, "web")"#, Replace),
         (r#"join("/", ["", var.p, "web"])"#, Replace),
         (r#"coalesce(null, "", lower(local.web))"#, Replace),
         ("true ? local.web : null", Replace),
+        // These could produce `/shop/app`, unless they start with `/web`.
         (r#""/${var.p}/app""#, Keep),
         (r#"lower("/${var.p}/APP")"#, Keep),
         (r#"join("/", ["", var.p, "app"])"#, Keep),
@@ -222,12 +275,14 @@ fn partly_unknown_name_forces_replacement_if_its_known_parts_differ() {
         (r#"format("/web/%02d", var.p)"#, Replace),
         (r#""/shop/%{if var.p}a%{endif}pp""#, Keep),
         (r#""/web/%{if var.p}a%{endif}pp""#, Replace),
+        // Nothing is known about these results.
         (r#"replace(local.web, "web", "app")"#, Keep),
         (r#"var.p == "other" ? local.web : null"#, Keep),
         ("coalesce(var.p, local.web)", Keep),
         ("var.p", Keep),
         ("local.loop", Keep),
-        ("local.web;lifecycle { ignore_changes = all }", Keep),
+        // The name differs, but the change is ignored.
+        ("local.web\nlifecycle { ignore_changes = all }", Keep),
     ] {
         let change = change(LOGS, &format!("name = {name}"), &[PROVIDER, more].concat());
         assert_eq!(change.action, expected, "{name}");
@@ -256,10 +311,13 @@ fn partly_unknown_name_is_still_compared_after_passing_into_a_module() {
 
 #[test]
 fn action_is_unknown_if_the_provider_region_or_account_differs_from_the_state() {
+    // The log group is in `eu-west-1`, in account 111122223333. Each case is the body of the
+    // provider block, that of the resource, and the action.
     for (provider, arguments, expected) in [
         (r#"region = "eu-north-1""#, r#"name = "/shop/app""#, Unknown),
         (r#"region = "eu-north-1""#, r#"name = "/new""#, Unknown),
         (r#"allowed_account_ids = ["999999999999"]"#, "", Unknown),
+        // The resource's own `region` overrides the provider's.
         (r#"region = "eu-north-1""#, r#"region = "eu-west-1""#, Keep),
     ] {
         let change = change(
@@ -275,12 +333,19 @@ fn action_is_unknown_if_the_provider_region_or_account_differs_from_the_state() 
 #[test]
 fn unset_provider_region_is_inferred_from_resources_in_the_state() {
     let logs = r#"resource "aws_cloudwatch_log_group" "x" {}"#;
-    let alias = r#"provider "aws" {;alias = "us";region = "us-east-1";}"#;
-    let two_regions = format!("{LOGS};aws_vpc.v arn=arn:aws:ec2:us-east-1:111122223333:vpc/v");
+    let alias = indoc! {r#"
+        provider "aws" {
+          alias  = "us"
+          region = "us-east-1"
+        }"#};
+    let two_regions = format!("{LOGS}\naws_vpc.v arn=arn:aws:ec2:us-east-1:111122223333:vpc/v");
     let role = "aws_iam_role.r arn=arn:aws:iam::111122223333:role/r";
-    let region = format!("{role};data.aws_region.r .id=eu-west-1");
-    for (blocks, rows, is_known) in [
+    let recorded_region = format!("{role}\ndata.aws_region.r .id=eu-west-1");
+    // The provider sets no region. Each case is some blocks, their state, and whether they reveal
+    // it.
+    for (blocks, state, is_known) in [
         (logs, LOGS, true),
+        // A resource that sets its own region, or has no block, says nothing about the provider.
         (
             &logs.replace("{}", r#"{ region = "eu-west-1" }"#),
             LOGS,
@@ -288,35 +353,48 @@ fn unset_provider_region_is_inferred_from_resources_in_the_state() {
         ),
         (&logs.replace("{}", "{ region = var.r }"), LOGS, false),
         ("", LOGS, false),
-        (r#"data "aws_region" "r" {}"#, &region, true),
+        // `aws_region` reveals it, unless it asks for a specific region or has no recorded result.
+        (r#"data "aws_region" "r" {}"#, &recorded_region, true),
         (
             r#"data "aws_region" "r" { name = "eu-west-1" }"#,
-            &region,
+            &recorded_region,
             false,
         ),
         (
             r#"data "aws_region" "r" {}"#,
-            &format!("{role};data.aws_region.r"),
+            &format!("{role}\ndata.aws_region.r"),
             false,
         ),
+        // Two regions contradict each other, unless the VPC's comes from its own argument or from
+        // another provider configuration.
         (
-            &format!(r#"{logs};resource "aws_vpc" "v" {{}}"#),
+            &formatdoc! {r#"
+                {logs}
+                resource "aws_vpc" "v" {{}}"#},
             &two_regions,
             false,
         ),
         (
-            &format!(r#"{logs};resource "aws_vpc" "v" {{ region = "us-east-1" }}"#),
+            &formatdoc! {r#"
+                {logs}
+                resource "aws_vpc" "v" {{ region = "us-east-1" }}"#},
             &two_regions,
             true,
         ),
         (
-            &format!(r#"{logs};{alias};resource "aws_vpc" "v" {{ provider = aws.us }}"#),
+            &formatdoc! {r#"
+                {logs}
+                {alias}
+                resource "aws_vpc" "v" {{ provider = aws.us }}"#},
             &two_regions,
             true,
         ),
     ] {
-        let topic = r#"provider "aws" {};resource "aws_sns_topic" "t" { name = "t" }"#;
-        let changes = changes(&format!("{topic};{blocks}"), rows);
+        // The ARN of this new topic can only be predicted if the region is known.
+        let topic = indoc! {r#"
+            provider "aws" {}
+            resource "aws_sns_topic" "t" { name = "t" }"#};
+        let changes = changes(&format!("{topic}\n{blocks}"), state);
         let expected = is_known.then_some("arn:aws:sns:eu-west-1:111122223333:t");
         assert_eq!(changes.iter().find_map(planned_id), expected, "{blocks}");
     }
@@ -333,18 +411,25 @@ fn creating_an_existing_object_fails_or_adopts_it_depending_on_the_type() {
             "overwrite = true",
             Some(OnConflict::Adopts),
         ),
+        // The outcome is unknown if `overwrite` is.
         ("ssm_parameter", "overwrite = var.o", None),
     ] {
-        let block =
-            format!(r#"{PROVIDER}resource "aws_{resource_type}" "n" {{;name = "n";{more};}}"#);
-        assert_eq!(changes(&block, LOGS)[1].on_conflict, expected, "{block}");
+        let block = formatdoc! {r#"
+            {PROVIDER}resource "aws_{resource_type}" "n" {{
+              name = "n"
+              {more}
+            }}"#};
+        // The first change is for the log group, whose ARN reveals the account.
+        let new_resource = &changes(&block, LOGS)[1];
+        assert_eq!(new_resource.on_conflict, expected, "{block}");
     }
 }
 
 #[test]
-fn prevent_destroy_is_the_reason_only_if_the_plan_fails() {
+fn prevent_destroy_is_cited_only_if_it_blocks_a_destruction() {
+    // The plan fails if it would destroy or replace the log group. The object is kept either way.
     for (arguments, fails) in [("count = 0", true), (r#"name = "new""#, true), ("", false)] {
-        let arguments = format!("{arguments};lifecycle {{ prevent_destroy = true }}");
+        let arguments = format!("{arguments}\nlifecycle {{ prevent_destroy = true }}");
         let change = change(LOGS, &arguments, PROVIDER);
         assert_eq!((change.action, change.on_conflict), (Keep, None));
         assert_eq!(change.reason() == Some(PlanReason::PreventDestroy), fails);
@@ -354,12 +439,13 @@ fn prevent_destroy_is_the_reason_only_if_the_plan_fails() {
 #[test]
 fn removed_resource_keeps_its_identity_only_if_the_action_is_unknown() {
     for (resource_type, action, identity) in [
+        // The provider never deletes a default security group, but may delete a default VPC.
         ("aws_default_security_group", Forget, IdentityAfter::Gone),
         ("aws_default_vpc", Unknown, IdentityAfter::Unchanged),
         ("aws_vpc", Destroy, IdentityAfter::Gone),
     ] {
         let change = change(
-            &format!("{resource_type}.x arn=arn:aws:ec2:HERE:x/y"),
+            &format!("{resource_type}.x arn=arn:aws:ec2:eu-west-1:111122223333:x/y"),
             "count = 0",
             "",
         );
@@ -369,6 +455,8 @@ fn removed_resource_keeps_its_identity_only_if_the_action_is_unknown() {
 
 #[test]
 fn type_constraint_on_a_module_output_converts_its_value() {
+    // Each case is the output's type, its value, the log group's arguments, and the action if the
+    // type is omitted. With the type, the converted value leaves the log group as it is.
     for (constraint, value, arguments, without_type) in [
         (
             r#"object({ n = optional(string, "/shop/app") })"#,
@@ -411,7 +499,9 @@ fn type_constraint_on_a_module_output_converts_its_value() {
 }
 
 #[test]
-fn a_module_can_import_its_own_resources() {
+fn import_block_in_a_child_module_is_predicted_as_an_import() {
+    // Each case is the `to` and `id` of the import, and then the bucket's action and what happens
+    // if it already exists.
     for (to, id, expected) in [
         ("aws_s3_bucket.b", "var.name", (Import, None)),
         (
@@ -419,6 +509,7 @@ fn a_module_can_import_its_own_resources() {
             r#""arn:aws:s3:::${var.name}""#,
             (Import, None),
         ),
+        // The import targets another resource, so the bucket is created.
         (
             "aws_s3_bucket.other",
             "var.name",
@@ -438,6 +529,7 @@ fn a_module_can_import_its_own_resources() {
               to = {to}
               id = {id}
             }}"#};
+        // The first change is for the unrelated log group.
         let [_, change] = changes(&files, LOGS).try_into().unwrap();
         assert_eq!((change.action, change.on_conflict), expected, "{to} {id}");
         assert_eq!(planned_id(&change), Some("arn:aws:s3:::logs"));
@@ -448,7 +540,7 @@ fn a_module_can_import_its_own_resources() {
 fn dashboard_is_identified_by_its_arn_if_state_has_no_resource_identity() {
     let arn = "arn:aws:cloudwatch::111122223333:dashboard/d";
     let identity = "@account_id=111122223333 @region=eu-west-1 @dashboard_name=d";
-    for (columns, expected) in [
+    for (attributes, expected) in [
         (format!(".dashboard_arn={arn}"), Some(arn)),
         (
             format!(".dashboard_arn={arn} {identity}"),
@@ -456,23 +548,28 @@ fn dashboard_is_identified_by_its_arn_if_state_has_no_resource_identity() {
         ),
         (String::new(), None),
     ] {
-        let row = format!("aws_cloudwatch_dashboard.x {columns}");
-        let snapshot = Fixture::new(&format!("#- terraform.tfstate\n{row}\n")).snapshot();
-        let claim = snapshot.stacks.plan_at(0).rows[0].recorded_claim();
-        assert_eq!(claim.map(|it| &*it.id), expected);
-        let action = change(&row, r#"dashboard_name = "e""#, PROVIDER).action;
+        let state = format!("aws_cloudwatch_dashboard.x {attributes}");
+        let snapshot = Fixture::new(&format!("#- terraform.tfstate\n{state}\n")).snapshot();
+        let recorded = snapshot.stacks.plan_at(0).rows[0].recorded_claim();
+        assert_eq!(recorded.map(|it| &*it.id), expected);
+        // A new name is only detected if there is an ID to compare it with.
+        let action = change(&state, r#"dashboard_name = "e""#, PROVIDER).action;
         assert_eq!(action == Replace, expected.is_some());
     }
 }
 
 #[test]
-fn terragrunt_is_not_described_as_an_unreadable_file() {
+fn missing_block_is_attributed_to_terragrunt_or_to_an_unreadable_file() {
+    // The log group has no block, but each of these files could be hiding one. A case is the file's
+    // name and content, and the end of the explanation.
     for (file, expected) in [
         (
-            r#"terragrunt.hcl;terraform { source = get_env("S") }"#,
+            indoc! {r#"
+                terragrunt.hcl
+                terraform { source = get_env("S") }"#},
             "Terragrunt may add files",
         ),
-        ("broken.tf;resource {", "could not be read"),
+        ("broken.tf\nresource {", "could not be read"),
     ] {
         let reason = changes(&format!("{PROVIDER}#- {file}"), LOGS)[0]
             .reason()

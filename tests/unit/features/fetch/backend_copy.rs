@@ -1,5 +1,8 @@
 //! Tests for copying a stack's backend configuration, so that its state can be fetched from another
 //! directory.
+//!
+//! In a fixture, `#- path` starts a file. `#- x` creates an empty file, so that the value `"x"` can
+//! be a path. Each copy of a file has a sequence number in its name.
 
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
@@ -19,7 +22,7 @@ fn copy(text: &str) -> Option<String> {
 }
 
 #[test]
-fn only_arguments_that_name_files_become_absolute() {
+fn relative_file_paths_become_absolute_in_the_copy() {
     let text = indoc! {r#"
         #- main.tf
         terraform {
@@ -33,6 +36,7 @@ fn only_arguments_that_name_files_become_absolute() {
         role = { token_file = "x" }
         #- x
     "#};
+    // `key` never holds a path, and `~/x` isn't a file in the stack. `required_version` is dropped.
     let expected = r#"000_main.tf: terraform { backend "s3" { key = "x" shared_config_files = ["ROOT/x", "~/x"] } } 001.tfbackend: role = { token_file = "ROOT/x" }"#;
     assert_eq!(copy(text).unwrap(), expected);
 }
@@ -46,10 +50,8 @@ fn copy_of_an_override_file_is_still_an_override_file() {
         }
     "#};
     let copied = copy(text).unwrap();
-    assert!(
-        gantrycd_inputs::config::is_override(copied.split_once(':').unwrap().0),
-        "{copied}"
-    );
+    let (name, _) = copied.split_once(':').unwrap();
+    assert!(gantrycd_inputs::config::is_override(name), "{copied}");
 }
 
 #[test]
@@ -82,15 +84,17 @@ fn variables_used_by_encryption_are_copied_unless_a_tfvars_file_sets_them() {
         #- b.tf.json
         {"variable": {"end": {"default": "x", "description": "y"}}}
     "#};
+    // Only the arguments that affect a variable's value are copied.
     let expected = r#"001_a.tf: variable "start" { type = string } 002_b.tf.json: {"variable": {"end": {"default": "x"}}}"#;
     let copied = copy(text).unwrap();
     assert!(copied.ends_with(expected), "{copied}");
+    // The other directory wouldn't have this variable file, so nothing can be copied.
     assert_eq!(copy(&format!("{text}#- terraform.tfvars\nend = 1\n")), None);
 }
 
 #[test]
 fn encryption_block_is_copied_unless_it_depends_on_the_stack_directory() {
-    let with = |argument: &str| {
+    let copy_with = |argument: &str| {
         copy(&formatdoc! {"
             #- a.tf
             terraform {{
@@ -103,20 +107,22 @@ fn encryption_block_is_copied_unless_it_depends_on_the_stack_directory() {
             }}
         "})
     };
+    // `method` refers to another part of the `encryption` block.
     let expected = "000_a.tf: terraform { cloud { } encryption { state { m = method.a.b } } }";
-    assert_eq!(with("m = method.a.b").unwrap(), expected);
+    assert_eq!(copy_with("m = method.a.b").unwrap(), expected);
+    // An undeclared variable, a local, a function call or a command may need the rest of the stack.
     for argument in [
         "m = var.x",
         r#"m = "a${local.x}""#,
         r#"m = file("x")"#,
         r#"command = ["./x"]"#,
     ] {
-        assert_eq!(with(argument), None, "{argument}");
+        assert_eq!(copy_with(argument), None, "{argument}");
     }
 }
 
 #[test]
-fn a_backend_is_written_with_the_values_of_its_variables_and_locals() {
+fn variables_and_locals_in_a_backend_are_replaced_by_their_values() {
     let text = indoc! {r#"
         #- a.tf
         terraform {
@@ -132,5 +138,6 @@ fn a_backend_is_written_with_the_values_of_its_variables_and_locals() {
     let expected = r#"backend.tf.json: {"terraform":{"backend":{"gcs":{"credentials":"ROOT/x","prefix":"dev/x"}}}}"#;
     let copied = copy(&format!("{text}#- terraform.tfvars\nenv = \"dev\"\n")).unwrap();
     assert!(copied.ends_with(expected), "{copied}");
+    // Without a value for `env`, the backend can't be evaluated.
     assert_eq!(copy(text), None);
 }

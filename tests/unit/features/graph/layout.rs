@@ -1,7 +1,11 @@
-//! Tests the invariants of the graph layout, for example that stacks don't overlap.
+//! Tests where the graph layout puts stacks and edges. A small graph is drawn in columns, with each
+//! upstream stack (*owner*) left of its consumers (*readers*). A large one is drawn as labeled
+//! lists.
 //!
-//! `stack(name, realm, reads)` builds a stack that depends on those in `reads`. A layout lists its
-//! stacks in alphabetical order.
+//! `stack(name, realm, reads)` builds a stack that depends on those in `reads`. The realm is
+//! irrelevant here. `stack_with_bucket(name, bucket)` builds one that manages a bucket, which is a
+//! *duplicate* if another stack does too. `Layout::stacks` holds each box's top-left corner, in
+//! alphabetical order.
 
 use std::collections::BTreeSet;
 
@@ -11,12 +15,20 @@ use gantrycd_support::fixture::Fixture;
 
 use super::{stack, stack_with_bucket};
 
+/// Returns a pseudo-random number less than `below`, and advances `seed`.
+fn random(seed: &mut usize, below: usize) -> usize {
+    let next = seed.wrapping_mul(6_364_136_223_846_793_005);
+    *seed = next.wrapping_add(1_442_695_040_888_963_407);
+    (*seed >> 33) % below
+}
+
 /// Builds a fixture with `stacks` stacks that each read from `reads` random earlier ones,
 /// optionally with cycles. It also adds some unconnected stacks, and some pairs with a duplicate.
-fn workspace(stacks: usize, reads: usize, cycles: bool) -> String {
+fn random_stacks(stacks: usize, reads: usize, cycles: bool) -> String {
     let mut seed = 11;
     let mut text = String::new();
     for at in 0..stacks {
+        // To create cycles, every seventh stack also reads the one after it.
         let others: Vec<_> = (0..reads)
             .filter(|_| at > 0)
             .map(|_| format!("s{}", random(&mut seed, at)))
@@ -51,10 +63,12 @@ fn lay_out_and_check(text: &str) -> Layout {
     for (it, route) in graph.dependencies.iter().zip(&layout.dependencies) {
         let (reader, owner) = (layout.stacks[it.reader], layout.stacks[it.owner]);
         let (first, last) = (route[0], route[route.len() - 1]);
+        // An edge starts and ends in the middle of a box's left or right side.
         for (end, stack) in [(first, reader), (last, owner)] {
             assert!(end.x == stack.x || end.x == stack.x + width, "{route:?}");
             assert_eq!(end.y, stack.y + height / 2.0);
         }
+        // Only the column layout, which has no labels, orders stacks from left to right.
         if it.cycle.is_none() && layout.labels.is_empty() {
             assert!(
                 owner.x + width < reader.x,
@@ -68,27 +82,21 @@ fn lay_out_and_check(text: &str) -> Layout {
 }
 
 #[test]
-fn stacks_do_not_overlap() {
+fn boxes_do_not_overlap_in_random_graphs() {
     for (stacks, reads) in [(1, 0), (2, 1), (12, 1), (12, 3), (30, 2), (90, 3)] {
         for cycles in [false, true] {
-            let text = workspace(stacks, reads, cycles && stacks > 2);
+            let text = random_stacks(stacks, reads, cycles && stacks > 2);
             let layout = lay_out_and_check(&text);
             assert!(layout.dependencies.iter().all(|route| route.len() >= 2));
         }
     }
 }
 
-/// Returns a pseudo-random number less than `below`, and advances `seed`.
-fn random(seed: &mut usize, below: usize) -> usize {
-    let next = seed.wrapping_mul(6_364_136_223_846_793_005);
-    *seed = next.wrapping_add(1_442_695_040_888_963_407);
-    (*seed >> 33) % below
-}
-
 #[test]
 fn random_columns_are_laid_out_without_overlap() {
     for seed in 0..60 {
         let mut seed = seed;
+        // Number the stacks consecutively, in 2 to 7 columns of 1 to 9 stacks each.
         let mut columns: Vec<Vec<usize>> = Vec::new();
         let mut stacks = 0;
         for _ in 0..2 + random(&mut seed, 6) {
@@ -97,15 +105,19 @@ fn random_columns_are_laid_out_without_overlap() {
             stacks += more;
         }
         let column_of = |stack| columns.iter().position(|it| it.contains(&stack)).unwrap();
-        let first = columns[0].len();
-        let mut pairs: BTreeSet<(usize, usize)> =
-            (0..first).map(|stack| (stack, stacks - 1)).collect();
-        for stack in first..stacks {
+        // Connect the whole first column to the last stack, and each later stack to up to three
+        // stacks in earlier columns.
+        let first_column_len = columns[0].len();
+        let mut pairs: BTreeSet<(usize, usize)> = (0..first_column_len)
+            .map(|stack| (stack, stacks - 1))
+            .collect();
+        for stack in first_column_len..stacks {
             for _ in 0..1 + random(&mut seed, 3) {
                 let before = columns[column_of(stack) - 1][0];
                 pairs.insert((random(&mut seed, before + 1), stack));
             }
         }
+        // An `Arc` is the layout's type for an edge, and its length is in columns.
         let arcs = pairs.iter().enumerate().map(|(at, (left, right))| Arc {
             left: *left,
             right: *right,
@@ -113,7 +125,8 @@ fn random_columns_are_laid_out_without_overlap() {
             dependency: Some(at),
         });
         let arcs = arcs.collect();
-        let part = layered::lay_out(&Ranks { columns, arcs }, 100.0);
+        let box_width = 100.0;
+        let part = layered::lay_out(&Ranks { columns, arcs }, box_width);
         assert_eq!(part.stacks.len(), stacks);
         for (at, (_, a)) in part.stacks.iter().enumerate() {
             assert!(
@@ -139,14 +152,18 @@ fn long_edge_is_routed_around_the_stacks_in_between() {
     // The edges are b→a, c→a and c→b. The second one has to get past `b`.
     let route = &layout.dependencies[1];
     assert_eq!(route.len(), 4);
-    let beside = layout.stacks[1];
+    let stack_b = layout.stacks[1];
+    // Between its two ends, the route passes above or below the right and left sides of `b`.
     let passes = [route[1], route[2]];
     assert_eq!(
         passes.map(|it| it.x),
-        [beside.x + layout.box_width, beside.x]
+        [stack_b.x + layout.box_width, stack_b.x]
     );
     for Point { y, .. } in passes {
-        assert!(y < beside.y || y > beside.y + BOX_HEIGHT, "through a stack");
+        assert!(
+            y < stack_b.y || y > stack_b.y + BOX_HEIGHT,
+            "through a stack"
+        );
     }
 }
 
@@ -171,6 +188,7 @@ fn many_consumers_of_one_stack_wrap_into_sorted_columns() {
         text += &stack(&format!("reader/{at:03}"), "", &["hub"]);
     }
     let layout = lay_out_and_check(&text);
+    // A single column would be far taller than it is wide.
     let ratio = layout.size.x / layout.size.y;
     assert!((1.0..2.5).contains(&ratio), "{:?}", layout.size);
     // They are sorted by name, from top to bottom and then from left to right.
@@ -186,10 +204,11 @@ fn unconnected_stacks_are_placed_below_all_others() {
     let text = text + &stack("x", "", &["y"]) + &stack("y", "", &[]);
     let layout = lay_out_and_check(&text);
     // The order is `a`, `m`, `x`, `y`, `z`, so 2 and 3 are the connected stacks.
-    let lowest = layout.stacks[2].y.max(layout.stacks[3].y) + BOX_HEIGHT;
+    let bottom_of_connected = layout.stacks[2].y.max(layout.stacks[3].y) + BOX_HEIGHT;
+    // The unconnected stacks have a title above them.
     let (title, text) = layout.title.unwrap();
     assert_eq!(text, "3 stacks with no connections");
-    assert!(title.y >= lowest);
+    assert!(title.y >= bottom_of_connected);
     for alone in [0, 1, 4] {
         assert!(layout.stacks[alone].y > title.y);
     }
@@ -209,6 +228,9 @@ fn stacks_that_share_a_duplicate_are_laid_out_as_connected() {
 
 #[test]
 fn hundred_stacks_are_split_into_labeled_groups_that_fit_on_a_screen() {
+    // Each of four stages has a `vpc` stack and 24 stacks that read it. The stage is either the
+    // first or the last directory under `live/`, and the pattern is the expected label of its
+    // group.
     let stages = ["dev", "production", "sandbox", "staging"];
     for pattern in ["STAGE/*", "*/STAGE"] {
         let labels = stages.map(|stage| pattern.replace("STAGE", stage));
@@ -233,6 +255,8 @@ fn hundred_stacks_are_split_into_labeled_groups_that_fit_on_a_screen() {
         assert_eq!(layout.title.unwrap().1, "100 stacks in live/");
         let (corners, found): (Vec<_>, Vec<_>) = layout.labels.into_iter().unzip();
         assert_eq!(found, labels);
+        // The groups are side by side, and a box doesn't repeat the directories in its group's
+        // label.
         assert!(corners.iter().all(|corner| corner.y == corners[0].y));
         assert!(layout.captions.iter().all(|it| !it.name.contains('/')));
         // Each edge points up to its group's `vpc` stack.
@@ -248,6 +272,8 @@ fn hundred_stacks_are_split_into_labeled_groups_that_fit_on_a_screen() {
 
 #[test]
 fn stacks_are_grouped_by_their_backend_file() {
+    // `NAME@production` is the stack `NAME` with the backend file `production`. The `é` checks that
+    // names are split at character boundaries.
     let names =
         (0..20).flat_map(|number| ["production", "staging"].map(|it| format!("é{number}@{it}")));
     let names = Vec::from_iter(names);

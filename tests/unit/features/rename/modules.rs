@@ -1,13 +1,18 @@
 //! Tests for renaming symbols within a module, and variables and outputs across a module and its
 //! callers.
 //!
-//! `«old»` marks each occurrence that must be renamed, so an unmarked `old` must stay as it is.
+//! In a fixture, `#- path` starts a file. `check` renames the symbol to `new`, starting from each
+//! `«old»` in turn, and expects exactly those occurrences to change. `check_refusal` expects the
+//! rename at the cursor `$0` to be refused with a message that contains the given reason.
 
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
 use super::{check, check_refusal, run};
 
+/// Each unmarked `local.old` only looks like a reference. It is in a comment or plain text, is
+/// escaped, is shadowed by an iterator called `local`, names a provider or an attribute, or belongs
+/// to another module.
 #[test]
 fn local_is_renamed_in_every_kind_of_file_and_expression() {
     check(indoc! {r#"
@@ -53,6 +58,7 @@ fn local_is_renamed_in_every_kind_of_file_and_expression() {
     "#});
 }
 
+/// The resource and the subnet data source that are also called `old` stay as they are.
 #[test]
 fn data_source_is_renamed_without_a_moved_block() {
     check(indoc! {r#"
@@ -68,7 +74,8 @@ fn data_source_is_renamed_without_a_moved_block() {
 }
 
 #[test]
-fn rename_is_refused_for_a_taken_name_a_syntax_error_or_generated_code() {
+fn local_rename_is_refused_if_the_module_cannot_be_edited_safely() {
+    // `more` continues `main.tf`, or starts another file.
     for (reason, more) in [
         ("already in use. See main.tf:2", "locals { new = 1 }"),
         ("already in use", "#- a.tofu\nlocals { new = 1 }"),
@@ -93,6 +100,7 @@ fn rename_is_refused_for_a_taken_name_a_syntax_error_or_generated_code() {
     }
 }
 
+/// `live` has its own variable `old`, and its call `b` is to a different module.
 #[test]
 fn module_variable_is_renamed_in_all_calls_and_test_files() {
     check(indoc! {r#"
@@ -126,9 +134,10 @@ fn module_variable_is_renamed_in_all_calls_and_test_files() {
 }
 
 #[test]
-fn variable_rename_is_refused_if_a_call_is_unresolved_or_a_test_value_is_shared() {
+fn variable_rename_is_refused_if_a_use_may_belong_to_another_module() {
     let module = "#- modules/m/main.tf\nvariable \"$0old\" {}\n";
     for (reason, more) in [
+        // The call's source is unknown, or can't be parsed, so it may be this module.
         (
             "computed",
             indoc! {r#"
@@ -145,6 +154,7 @@ fn variable_rename_is_refused_if_a_call_is_unresolved_or_a_test_value_is_shared(
                   old = 1
                 }"#},
         ),
+        // The test file's `variables` block also sets the variable `old` of the setup module.
         (
             "a file shared with `modules/m/setup`",
             indoc! {r#"
@@ -159,6 +169,7 @@ fn variable_rename_is_refused_if_a_call_is_unresolved_or_a_test_value_is_shared(
     ] {
         check_refusal(reason, &format!("{module}{more}\n"));
     }
+    // The variable is declared in a registry module.
     let call = indoc! {r#"
         #- main.tf
         module "a" {
@@ -183,6 +194,8 @@ const CALLS: &str = indoc! {r#"
     }
 "#};
 
+/// Each unmarked `old` is something else: an attribute of the output's value, an instance or map
+/// key, a loop variable, or an output of another module.
 #[test]
 fn module_output_is_renamed_through_instances_loops_and_locals() {
     let uses = indoc! {r#"
@@ -227,6 +240,7 @@ fn module_output_is_renamed_through_instances_loops_and_locals() {
 #[test]
 fn output_rename_is_refused_if_it_could_change_the_value_of_an_expression() {
     for (reason, value) in [
+        // The whole module object is used, so the output's name is part of the result.
         ("as a whole", "jsonencode(module.one)"),
         ("as a whole", "module.map"),
         ("as a whole", "values(module.one)"),
@@ -235,8 +249,10 @@ fn output_rename_is_refused_if_it_could_change_the_value_of_an_expression() {
         ("as a whole", "[for m in module.list : m]"),
         ("as a whole", "\"${local.alias}\""),
         ("as a whole", "var.on ? module.one : var.other"),
+        // The key may or may not be `old`.
         ("computed key", "module.one[var.name]"),
         ("computed key", "lookup(module.list[0], var.name)"),
+        // The same `.old` also applies to another object.
         (
             "this output or another one",
             "try(module.list[0], { old = 1 }).old",
@@ -245,6 +261,7 @@ fn output_rename_is_refused_if_it_could_change_the_value_of_an_expression() {
             "this output or another one",
             "[for m in [module.one, module.other] : m.old]",
         ),
+        // The expression would start finding the output instead of using its fallback.
         ("already in use", "try(module.one.new, 1)"),
     ] {
         let output = "#- modules/m/main.tf\noutput \"$0old\" { value = 1 }\n";
@@ -258,7 +275,8 @@ fn output_rename_is_refused_if_it_could_change_the_value_of_an_expression() {
 
 #[cfg(unix)]
 #[test]
-fn symlinked_file_is_edited_once_and_the_rename_covers_every_module_using_it() {
+fn rename_in_a_symlinked_file_covers_every_module_that_shares_it() {
+    // Builds a fixture in which `a/x.tf` and `b/x.tf` are symlinks to `shared/x.tf`.
     let link = |text: &str| {
         let fixture = Fixture::new(text);
         for stack in ["a", "b"] {

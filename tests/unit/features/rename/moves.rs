@@ -1,8 +1,11 @@
 //! Tests for renaming resources and module calls, which needs a `moved` block to preserve their
 //! objects.
 //!
-//! `«old»` marks each occurrence that must be renamed, and `‹before→after›` any other expected
-//! edit.
+//! In a fixture, `#- path` starts a file. `check` renames the symbol to `new`, starting from each
+//! `«old»` in turn, and expects exactly those occurrences to change, along with any edits written
+//! as `‹before→after›`. `check_refusal` expects the rename at the cursor `$0` to be refused with a
+//! message that contains the given reason. Uppercase words such as `MOVED` are placeholders that
+//! the test fills in, and `x_y` is a made-up resource type.
 
 use indoc::{formatdoc, indoc};
 
@@ -19,6 +22,8 @@ fn moved(from: &str, to: &str) -> String {
         }}"}
 }
 
+/// The existing `moved` block keeps its old target, from which the new block continues. The root
+/// module's `aws_vpc.old` is a different resource.
 #[test]
 fn renaming_a_resource_adds_a_moved_block_and_updates_all_addresses() {
     let text = indoc! {r#"
@@ -77,25 +82,29 @@ fn renaming_back_to_an_earlier_name_rewrites_the_chain_of_moved_blocks() {
             ),
         );
     };
+    // A new name extends the chain a → b → c.
     check_chain("d", ["a", "b"], ["b", "c"], &moved("x_y.c", "x_y.d"));
+    // Going back to `a` would close a cycle, so the chain becomes b → c → a.
     check_chain("a", ["‹a→c›", "‹b→a›"], ["b", "c"], "");
+    // Going back to `b` makes it a → c → b.
     check_chain("b", ["a", "‹b→c›"], ["‹b→c›", "‹c→b›"], "");
 }
 
 #[test]
 fn moved_block_is_written_as_json_in_a_json_file() {
-    for start in [
+    // The file has no `moved` property, a list of moves, or a single move that must become a list.
+    for moved_property in [
         r#"‹→"moved": [NEW],›"#,
         r#""moved": [OTHER‹→, NEW›],"#,
         r#""moved": ‹→[›OTHER‹→, NEW]›,"#,
     ] {
-        let start = start
+        let moved_property = moved_property
             .replace("NEW", r#"{"from": "x_y.old", "to": "x_y.new"}"#)
             .replace("OTHER", r#"{"from": "x_y.a", "to": "x_y.b"}"#);
         check(
             &[
                 "#- main.tf.json\n{",
-                &start,
+                &moved_property,
                 r#""resource": {"x_y": {"«old»": {}}}}"#,
                 "\n",
             ]
@@ -105,9 +114,10 @@ fn moved_block_is_written_as_json_in_a_json_file() {
 }
 
 #[test]
-fn a_move_that_could_lose_an_object_is_refused() {
+fn resource_rename_is_refused_if_a_moved_block_would_be_unsafe() {
     let crossing = moved("aws_vpc.old[0]", "aws_vpc.a") + &moved("aws_vpc.a", "aws_vpc.old[1]");
     for (reason, more) in [
+        // A `removed` or `moved` block mentions the new name.
         ("already in use", "removed { from = aws_vpc.new }"),
         ("already in use", &moved("aws_vpc.new", "aws_vpc.other")),
         ("already in use", &moved("aws_vpc.other", "aws_vpc.new")),
@@ -115,14 +125,18 @@ fn a_move_that_could_lose_an_object_is_refused() {
             "already in the state of stack `a`",
             "#- a/terraform.tfstate\naws_vpc.new",
         ),
+        // The block lost its `count`, and a `moved` block would disable the implicit move from
+        // `[0]`.
         (
             "change to `count`",
             "#- a/terraform.tfstate\naws_vpc.old[0]",
         ),
+        // This version doesn't support `moved` blocks.
         (
             "older than 1.1",
             r#"terraform { required_version = "~> 0.14" }"#,
         ),
+        // A third `moved` block could change the order of the existing two.
         ("another moves objects out of it", &crossing),
     ] {
         check_refusal(
@@ -138,7 +152,7 @@ fn a_move_that_could_lose_an_object_is_refused() {
 
 /// Renaming the call changes the directory that the module is downloaded to, and so `path.module`.
 #[test]
-fn rename_is_refused_inside_a_downloaded_module_or_if_its_path_matters() {
+fn rename_is_refused_if_it_would_change_a_downloaded_module() {
     let text = indoc! {r#"
         #- main.tf
         module "CALL" { source = "acme/m/aws" }MOVED
@@ -148,18 +162,22 @@ fn rename_is_refused_inside_a_downloaded_module_or_if_its_path_matters() {
         resource "x_y" "NAME" { a = file("${path.module}/a") }
     "#};
     let added = format!("‹→{}›", moved("module.old", "module.new"));
+    // The call can be renamed as long as the path is only used to read a file.
     check(&text.replace("CALL", "«old»").replace("MOVED", &added));
     let text = text.replace("MOVED", "");
+    // Without the `file` function, the path itself is stored in the resource.
     check_refusal(
         "`path.module`",
         &text.replace("CALL", "$0old").replace("file", ""),
     );
+    // The next download would undo a rename inside the module.
     check_refusal(
         "a downloaded module",
         &text.replace("CALL", "old").replace("NAME", "$0a"),
     );
 }
 
+/// Renaming the call changes `path.module`, because the download directory is named after it.
 #[test]
 fn downloaded_module_call_is_renamed_only_if_path_module_just_reads_files() {
     let text = indoc! {r#"
@@ -179,6 +197,7 @@ fn downloaded_module_call_is_renamed_only_if_path_module_just_reads_files() {
     ] {
         check(&renamed.replace("VALUE", value));
     }
+    // In these, the path may end up in the resource's argument.
     let refused = text.replace("CALL", "$0old").replace("MOVED", "");
     for value in [
         r#"templatefile("${path.module}/a", { dir = path.module })"#,
@@ -199,10 +218,12 @@ fn module_rename_is_refused_until_a_newly_added_count_inside_it_is_applied() {
         resource "aws_vpc" "main" { count = 1 }
         #- a/terraform.tfstate
         module.old.aws_vpc.main"#};
+    // The resource has `count`, but its address in the state has no index yet.
     check_refusal(
         "Apply stack `a` first",
         &(text.replace("CALL", "$0old").replace("MOVED", "") + "\n"),
     );
+    // After the apply, the address ends in `[0]`.
     let added = format!("‹→{}›", moved("module.old", "module.new"));
     check(&(text.replace("CALL", "«old»").replace("MOVED", &added) + "[0]\n"));
 }

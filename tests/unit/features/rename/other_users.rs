@@ -1,7 +1,10 @@
 //! Tests for renaming symbols that are used through a symlinked directory, in workflows, or in a
 //! downstream stack's test files.
 //!
-//! `«old»` marks the symbol to rename, and `‹before→after›` any other expected edit.
+//! In a fixture, `#- path` starts a file. `check` renames the symbol to `new`, starting from each
+//! `«old»` in turn, and expects exactly those occurrences to change, along with any edits written
+//! as `‹before→after›`. `check_refusal` expects the rename at the cursor `$0` to be refused with a
+//! message that contains the given reason.
 
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
@@ -26,6 +29,7 @@ const READER: &str = indoc! {r#"
     #- b/tests/main.tftest.hcl
 "#};
 
+/// The second `override_data` block mocks a different data source, so it stays as it is.
 #[test]
 fn output_is_renamed_in_a_downstream_override_data_block() {
     let test = indoc! {r#"
@@ -52,6 +56,7 @@ fn output_rename_is_refused_if_a_remote_state_mock_is_computed_or_shared() {
           values = var.state
         }
     "};
+    // This mock applies to every `terraform_remote_state`, whichever stack it reads.
     let shared = indoc! {r#"
         mock_provider "terraform" {
           mock_data "terraform_remote_state" { defaults = { outputs = { old = 2 } } }
@@ -83,6 +88,7 @@ fn rename_points_out_the_workflow_lines_that_use_the_old_name() {
               - run: tofu apply -target=aws_vpc.main
               - run: echo "$(tofu output -raw vpc_id)"
     "#};
+    // Renames the resource or output `name`, and returns the notes shown to the user.
     let notes = |name: &str| {
         let fixture = Fixture::new(&text.replace(&format!("\"{name}"), &format!("\"$0{name}")));
         run(&fixture, "new").unwrap().unwrap().notes.concat()
@@ -94,12 +100,13 @@ fn rename_points_out_the_workflow_lines_that_use_the_old_name() {
 
 #[cfg(unix)]
 #[test]
-fn rename_through_a_symlinked_directory_edits_calls_but_refuses_terragrunt() {
-    let rename = |user: &str| {
+fn rename_follows_a_symlinked_source_in_module_calls_but_not_in_terragrunt() {
+    // Renames the variable in `modules/m`, which `caller` uses through the symlink `linked`.
+    let rename = |caller: &str| {
         let fixture = Fixture::new(&formatdoc! {r#"
             #- modules/m/main.tf
             variable "$0old" {{}}
-            {user}"#});
+            {caller}"#});
         std::os::unix::fs::symlink("modules", fixture.path("linked")).unwrap();
         run(&fixture, "new")
     };
@@ -110,21 +117,15 @@ fn rename_through_a_symlinked_directory_edits_calls_but_refuses_terragrunt() {
           old    = 1
         }
     "#};
-    assert!(
-        rename(call).unwrap().unwrap().edits[0]
-            .location
-            .path
-            .ends_with("a/main.tf")
-    );
+    let edits = rename(call).unwrap().unwrap().edits;
+    assert!(edits[0].location.path.ends_with("a/main.tf"));
+
+    // A Terragrunt unit that uses the module through the symlink prevents the rename.
     let unit = indoc! {r#"
         #- a/terragrunt.hcl
         terraform { source = "../linked/m" }
         inputs = { old = 1 }
     "#};
-    assert!(
-        rename(unit)
-            .unwrap_err()
-            .to_string()
-            .contains("a file shared with `linked/m`")
-    );
+    let refusal = rename(unit).unwrap_err().to_string();
+    assert!(refusal.contains("a file shared with `linked/m`"));
 }

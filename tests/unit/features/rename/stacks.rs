@@ -1,7 +1,9 @@
 //! Tests for renaming a stack's input variables and outputs, with and without Terragrunt.
 //!
-//! `«old»` marks each occurrence that must be renamed, and `‹before→after›` any other expected
-//! edit.
+//! In a fixture, `#- path` starts a file. `check` renames the symbol to `new`, starting from each
+//! `«old»` in turn, and expects exactly those occurrences to change, along with any edits written
+//! as `‹before→after›`. `check_refusal` expects the rename at the cursor `$0` to be refused with a
+//! message that contains the given reason.
 
 use indoc::indoc;
 
@@ -30,6 +32,7 @@ fn with_backends(text: &str) -> String {
         .into_owned()
 }
 
+/// `a/nested` is a separate stack with its own variable `old`.
 #[test]
 fn root_variable_is_renamed_in_all_files_that_set_it() {
     check(&with_backends(indoc! {r#"
@@ -57,27 +60,32 @@ fn root_variable_is_renamed_in_all_files_that_set_it() {
 
 #[test]
 fn root_variable_rename_is_refused_if_a_value_could_be_lost() {
-    let set = "#- a/terraform.tfvars\nold = 1\n";
-    for (reason, set, more) in [
+    let tfvars = "#- a/terraform.tfvars\nold = 1\n";
+    // Each case is the reason, the stack's variable file if it has one, and what follows that file.
+    for (reason, tfvars, more) in [
+        // Without a variable file, a pipeline may be passing the old name.
         ("no known file sets it for stack `a`", "", ""),
         (
             "no known file sets it for stack `a`",
             "",
             "#- gantrycd.hcl\nvariables = { old = 1 }",
         ),
-        ("already in use", set, "new = 2"),
+        // The variable file already sets `new`.
+        ("already in use", tfvars, "new = 2"),
+        // `values/prod.tfvars` could belong to either stack.
         (
             "Add the file to the `var_files` setting",
-            set,
+            tfvars,
             indoc! {"
                 #- main.tf
                 BACKEND(b)
                 #- values/prod.tfvars
                 old = 2"},
         ),
+        // A test run of another module uses the variable.
         (
             "a file shared with `a/setup`",
-            set,
+            tfvars,
             indoc! {r#"
                 #- a/setup/main.tf
                 #- a/a.tftest.hcl
@@ -86,14 +94,16 @@ fn root_variable_rename_is_refused_if_a_value_could_be_lost() {
                   variables { a = var.old }
                 }"#},
         ),
+        // An unassigned variable file is an obstacle even if there is only one stack.
         (
             "Add the file to the `var_files` setting",
-            set,
+            tfvars,
             "#- values/prod.tfvars\nold = 2",
         ),
+        // A workflow passes the variable by name.
         (
             "cannot follow",
-            set,
+            tfvars,
             indoc! {"
                 #- .github/workflows/a.yml
                 env:
@@ -101,15 +111,16 @@ fn root_variable_rename_is_refused_if_a_value_could_be_lost() {
         ),
         (
             "cannot follow",
-            set,
+            tfvars,
             indoc! {"
                 #- .github/workflows/a.yml
                 env:
                   OPTIONS: -var='old=x'"},
         ),
+        // The setting also applies to the variable `old` of stack `b`.
         (
             "a file shared with stack `b`",
-            set,
+            tfvars,
             indoc! {r#"
                 #- gantrycd.hcl
                 variables = { old = 1 }
@@ -123,11 +134,13 @@ fn root_variable_rename_is_refused_if_a_value_could_be_lost() {
             BACKEND(a)
             variable "$0old" { default = 0 }
         "#};
-        check_refusal(reason, &with_backends(&format!("{stack}{set}{more}\n")));
+        check_refusal(reason, &with_backends(&format!("{stack}{tfvars}{more}\n")));
     }
 }
 
-/// The stack `app` reads the state of `net`, of `other`, and of stacks that can't be determined.
+/// The stack `app` reads the state of `net` and of `other`. The key of the data source `unknown`
+/// could be that of any stack, whereas that of `unrelated` can't be `net`. The tests append to
+/// `app/main.tf`.
 const READER: &str = indoc! {r#"
     #- other/main.tf
     BACKEND(other)
@@ -150,6 +163,7 @@ const READER: &str = indoc! {r#"
     }
 "#};
 
+/// References are renamed even in an untaken branch, or through a disabled and ignored data source.
 #[test]
 fn root_output_is_renamed_in_downstream_stacks() {
     let uses = indoc! {r#"
@@ -182,8 +196,10 @@ fn output_rename_is_refused_if_a_consumer_has_a_fallback_or_is_ambiguous() {
         output "$0old" { value = 1 }
     "#};
     for (reason, value) in [
+        // `app` would silently use the fallback until `net` is applied.
         ("fallback", "try(DATA.net.outputs.old, 1)"),
         ("fallback", r#"lookup(DATA.net.outputs, "old", 1)"#),
+        // The same `.old` could also refer to something else.
         (
             "this output or another one",
             "merge({ old = 1 }, DATA.net.outputs).old",
@@ -193,6 +209,7 @@ fn output_rename_is_refused_if_a_consumer_has_a_fallback_or_is_ambiguous() {
             "this output or another one",
             "[for s in DATA.all : s.outputs.old]",
         ),
+        // The output's name is part of the value, or may be the value of `var.x`.
         ("as a whole", "DATA.net.outputs"),
         ("computed key", "DATA.net.outputs[var.x]"),
     ] {
@@ -204,6 +221,7 @@ fn output_rename_is_refused_if_a_consumer_has_a_fallback_or_is_ambiguous() {
             )),
         );
     }
+    // A data source inside a `check` block could read any stack.
     let scoped = indoc! {r#"
         check "a" {
           data "terraform_remote_state" "scoped" {}
@@ -214,6 +232,7 @@ fn output_rename_is_refused_if_a_consumer_has_a_fallback_or_is_ambiguous() {
         "this output or another one",
         &with_backends(&[READER, scoped, owner].concat()),
     );
+    // The data source's `defaults` are a fallback too.
     let defaults = READER.replacen("STATE", "defaults = { old = 1 }\n  STATE", 1);
     check_refusal("fallback", &with_backends(&(defaults + owner)));
 }
@@ -248,6 +267,7 @@ const UNITS: &str = indoc! {r#"
 
 #[test]
 fn inputs_outputs_and_locals_are_renamed_in_terragrunt_files() {
+    // Rename one symbol at a time. The others are also called `old`, and must stay as they are.
     let names = ["OUTPUT", "INPUT", "LOCAL", "INCLUDED"];
     for renamed in names {
         let text = UNITS.replace(renamed, "«old»");
@@ -260,7 +280,7 @@ fn inputs_outputs_and_locals_are_renamed_in_terragrunt_files() {
 }
 
 #[test]
-fn terragrunt_rename_is_refused_for_shared_computed_or_generated_names() {
+fn terragrunt_rename_is_refused_if_a_use_cannot_be_updated_safely() {
     let merged = "mock_outputs_merge_strategy_with_state = \"shallow\"\n  mock_outputs";
     let generate = indoc! {r#"
         generate "a" {
@@ -272,18 +292,23 @@ fn terragrunt_rename_is_refused_for_shared_computed_or_generated_names() {
     let disabled = generate.replace("path", "disable = true\n  path");
     // Each case replaces `from` with `to` in the fixture, and then tries to rename `name`.
     for (reason, name, [from, to]) in [
+        // No edit is needed: `root.hcl` passes `region` to both modules.
         ("a file shared with", "region", ["", ""]),
+        // A mock that is merged with the state acts as a fallback.
         ("fallback", "OUTPUT", ["mock_outputs", merged]),
+        // All outputs are merged into the inputs.
         (
             "as a whole",
             "OUTPUT",
             ["local.LOCAL", "dependency.net.outputs"],
         ),
+        // The mock's keys aren't written out.
         (
             "a mock uses computed keys",
             "OUTPUT",
             [r#"{ OUTPUT = "mock" }"#, "local.LOCAL"],
         ),
+        // The dependency's path, or the module of `net`, is unknown.
         (
             "this output or another one",
             "OUTPUT",
@@ -294,11 +319,13 @@ fn terragrunt_rename_is_refused_for_shared_computed_or_generated_names() {
             "OUTPUT",
             ["\"../modules/net\"", r#"get_env("NET")"#],
         ),
+        // The input is also passed through `tomap`.
         (
             "cannot follow",
             "INPUT",
             ["OUTPUT })", "OUTPUT }, tomap({ INPUT = 1 }))"],
         ),
+        // `expose` lets the including unit read the locals of `root.hcl`.
         (
             "may read this file's locals",
             "INCLUDED",
@@ -311,12 +338,14 @@ fn terragrunt_rename_is_refused_for_shared_computed_or_generated_names() {
                     }"#},
             ],
         ),
+        // A `generate` block uses the variable, even if the block is disabled.
         ("generated code", "INPUT", ["dependency", generate]),
         (
             "cannot edit that string",
             "INPUT",
             ["dependency", &disabled],
         ),
+        // A unit loads `b.hcl` with `read_terragrunt_config`.
         (
             "may read this file's locals",
             "shared",

@@ -142,6 +142,8 @@ fn malformed_or_ambiguous_arns_are_rejected_with_a_reason() {
         (
             "it has no account ID, so it may not be unique",
             &[
+                // Each resembles an ARN that is unique without an account, but has the wrong
+                // service, resource type or region.
                 "arn:aws:iam:::role/r",
                 "arn:aws:s3:eu-west-1::b",
                 "arn:aws:route53:eu-west-1::hostedzone/Z1",

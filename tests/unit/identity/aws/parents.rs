@@ -7,20 +7,24 @@ use indoc::indoc;
 
 #[test]
 fn every_setting_type_has_an_id_key_that_names_its_parent() {
-    for (setting, row) in load_all_rows() {
-        if let Some((parent, key)) = find_parent(row) {
-            assert!(has_key(row, key), "{setting}");
+    // Go through the built-in table of resource types, skipping those that aren't settings.
+    for (type_name, resource_type) in load_all_rows() {
+        if let Some((parent, key)) = find_parent(resource_type) {
+            assert!(has_key(resource_type, key), "{type_name}");
+            // `find_reference` would return the type itself if it were also a parent.
             assert_eq!(
-                find_reference(setting),
+                find_reference(type_name),
                 Some((parent, key)),
-                "{setting} is a parent too"
+                "{type_name} is both a setting and a parent"
             );
         }
     }
 }
 
-/// Each line is a setting's type and ID, then `==` or `!=`, and then a possible parent's type and
-/// ID.
+/// Each line is a setting's type and ID, then `==` if it belongs to the parent that follows or `!=`
+/// if it doesn't, and then that parent's type and ID. A setting's ID usually has the form
+/// `aws:ACCOUNT:REGION:KEY=VALUE&…`, with percent-encoded values. The `!=` lines differ in the
+/// account, the name and the region, respectively.
 #[test]
 fn setting_is_matched_to_its_parent_by_name_account_and_region() {
     let table = indoc! {"
@@ -43,6 +47,7 @@ fn setting_is_matched_to_its_parent_by_name_account_and_region() {
         let [setting_type, setting_id, operator, parent_type, parent_id] = words[..] else {
             panic!("{line}");
         };
+        // `for_claim` returns the parent of a setting, and a parent itself unchanged.
         let of_setting = ParentObject::for_claim(setting_type, setting_id).unwrap();
         let parent = ParentObject::for_claim(parent_type, parent_id).unwrap();
         assert_eq!(of_setting == parent, operator == "==", "{line}");

@@ -1,9 +1,9 @@
-//! Tests which identity and realm result from every combination of a resource's own tag and the
-//! provider's default tag, for both gantrycd tags.
+//! Tests how a resource's own tags and its provider's `default_tags` combine to set its identity.
+//! The identity tag replaces the resource's ARN as its ID, and the realm tag keeps equal IDs apart.
 //!
-//! Each cell in the grids below becomes a stack with one resource that has an `arn`. The expected
-//! result is compared with both the identity read from the tags in the state and the identity
-//! predicted from the configuration.
+//! The grids below list the expected result for every combination of values. Each cell becomes a
+//! stack with one queue, and [`check_grid`] compares the cell with both the identity read from the
+//! state and the one predicted from the configuration.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -22,11 +22,12 @@ const IDENTITY: &str = "gantrycd:resource-identity";
 const REALM: &str = "gantrycd:resource-identity-realm";
 
 /// The expected identity for each value of the resource's own identity tag (rows) and of the
-/// provider's default tag (columns).
+/// provider's default tag (columns). A tag is absent, ordinary text, the string `"null"` or `""`,
+/// a real `null`, or the value of an unknown or sensitive variable. The results are:
 ///
 /// - `arn`: the resource's ARN
 /// - `own`: the ID in the resource's own tag
-/// - `hidden`: the literal ID `(sensitive value)`
+/// - `hidden`: the literal ID `(sensitive value)`, which replaces a sensitive ID
 /// - `out`: none, because the tag opts the resource out
 /// - `refused`: none, because an ID in `default_tags` isn't unique
 /// - `?`: unknown
@@ -46,8 +47,8 @@ const IDENTITIES: &str = indoc! {r#"
 /// - `none`: no realm
 /// - `own`, `default`: the realm in that tag
 /// - `called`: a realm that is literally called `null`
-/// - `bad`: a malformed realm
-/// - `secret`: the sensitive value, in plain text
+/// - `bad`: a malformed realm, which includes the placeholder `(sensitive value)`
+/// - `secret`: the sensitive value, in plain text, which only happens in `default_tags`
 /// - `?`: unknown
 const REALMS: &str = indoc! {r#"
                  absent   text     "null"   ""       words    null     unknown  sensitive
@@ -70,6 +71,7 @@ struct Cell<'a> {
     expected: &'a str,
 }
 
+/// Parses [`IDENTITIES`] or [`REALMS`].
 fn cells(grid: &str) -> Vec<Cell<'_>> {
     let mut lines = grid.trim_matches('\n').lines();
     let defaults: Vec<_> = lines.next().unwrap().split_whitespace().collect();
@@ -85,7 +87,7 @@ fn cells(grid: &str) -> Vec<Cell<'_>> {
                 expected,
             });
         }
-        assert_eq!(cells.len(), (row + 1) * defaults.len());
+        assert_eq!(cells.len(), (row + 1) * defaults.len(), "ragged grid");
     }
     cells
 }
@@ -97,7 +99,7 @@ impl Cell<'_> {
 
     /// Returns the string for a `kind` of value, or `None` if it has none. `section` is `own` or
     /// `default`. Each cell uses a different ID, so that there are no duplicates.
-    fn text(&self, kind: &str, section: &str, key: &str) -> Option<String> {
+    fn tag_value(&self, kind: &str, section: &str, key: &str) -> Option<String> {
         match kind {
             "absent" | "null" | "unknown" => None,
             "text" if key == IDENTITY => Some(format!("{section}/{}", self.name)),
@@ -109,21 +111,22 @@ impl Cell<'_> {
     }
 
     /// Returns the tag as a line of HCL.
-    fn entry(&self, kind: &str, section: &str, key: &str) -> String {
+    fn tag_line(&self, kind: &str, section: &str, key: &str) -> String {
         let value = match kind {
             "absent" => return String::new(),
             "null" => "null".to_owned(),
             "unknown" => "var.unknown".to_owned(),
             "sensitive" => "var.secret".to_owned(),
-            _ => format!("{:?}", self.text(kind, section, key).unwrap()),
+            _ => format!("{:?}", self.tag_value(kind, section, key).unwrap()),
         };
         format!("{key:?} = {value}")
     }
 
-    /// Returns the stack's configuration. `more` is an extra line for the resource's tags.
-    fn configuration(&self, key: &str, more: &str) -> String {
-        let own = self.entry(self.own, "own", key);
-        let default = self.entry(self.default, "default", key);
+    /// Returns the stack's configuration for testing the tag `key`. `extra` is another line for the
+    /// resource's tags.
+    fn configuration(&self, key: &str, extra: &str) -> String {
+        let own = self.tag_line(self.own, "own", key);
+        let default = self.tag_line(self.default, "default", key);
         formatdoc! {r#"
             variable "unknown" {{}}
             variable "secret" {{
@@ -141,7 +144,7 @@ impl Cell<'_> {
             resource "aws_sqs_queue" "q" {{
               tags = {{
                 Name = "q"
-                {more}
+                {extra}
                 {own}
               }}
             }}
@@ -161,19 +164,21 @@ impl Cell<'_> {
         json!({"version": 4, "serial": 1, "lineage": lineage, "resources": [resource]}).to_string()
     }
 
-    /// Returns the state that applying the configuration would produce.
-    fn applied(&self, key: &str, more: Option<(&str, String)>) -> String {
+    /// Returns the state that applying the configuration would produce. `extra` is the key and
+    /// value of another tag on the resource.
+    fn applied_state(&self, key: &str, extra: Option<(&str, String)>) -> String {
         let mut own = Map::from_iter([("Name".to_owned(), json!("q"))]);
-        own.extend(more.map(|(key, value)| (key.to_owned(), value.into())));
+        own.extend(extra.map(|(key, value)| (key.to_owned(), value.into())));
         if self.own != "absent" {
-            own.insert(key.to_owned(), self.text(self.own, "own", key).into());
+            own.insert(key.to_owned(), self.tag_value(self.own, "own", key).into());
         }
         let mut all = Map::from_iter([("Team".to_owned(), json!("x"))]);
         all.extend(
-            self.text(self.default, "default", key)
+            self.tag_value(self.default, "default", key)
                 .map(|it| (key.to_owned(), it.into())),
         );
         all.extend(own.clone().into_iter().filter(|(_, it)| !it.is_null()));
+        // Terraform lists the paths of sensitive values in `sensitive_attributes`.
         let path = |section: &str| {
             let index = json!({"type": "index", "value": {"value": key, "type": "string"}});
             json!([{"type": "get_attr", "value": section}, index])
@@ -200,18 +205,18 @@ fn open(root: &Path) -> Snapshot {
 }
 
 /// Maps the name of each stack to its only resource instance.
-fn rows(snapshot: &Snapshot) -> BTreeMap<&str, &ResolvedRow> {
-    let row = |it: &gantrycd_plan::Stack| it.rows.len() == 1;
-    let stacks = snapshot.stacks.plan_all();
-    stacks
-        .filter(|it| row(it))
-        .map(|it| (&*it.name, &it.rows[0]))
+fn resource_by_stack(snapshot: &Snapshot) -> BTreeMap<&str, &ResolvedRow> {
+    snapshot
+        .stacks
+        .plan_all()
+        .filter(|stack| stack.rows.len() == 1)
+        .map(|stack| (&*stack.name, &stack.rows[0]))
         .collect()
 }
 
 /// Translates an identity into the notation of [`IDENTITIES`].
-fn identity_word(cell: &Cell, claim: &Result<Identity, NoIdentity>) -> &'static str {
-    match claim {
+fn identity_notation(cell: &Cell, identity: &Result<Identity, NoIdentity>) -> &'static str {
+    match identity {
         Ok(it) if *it.id == *cell.arn() && it.origin == IdOrigin::Discovered => "arn",
         Ok(it) if *it.id == *format!("own/{}", cell.name) => "own",
         Ok(it) if &*it.id == "(sensitive value)" => "hidden",
@@ -222,8 +227,8 @@ fn identity_word(cell: &Cell, claim: &Result<Identity, NoIdentity>) -> &'static 
 }
 
 /// Translates an identity's realm into the notation of [`REALMS`].
-fn realm_word(cell: &Cell, claim: &Result<Identity, NoIdentity>) -> &'static str {
-    match claim {
+fn realm_notation(cell: &Cell, identity: &Result<Identity, NoIdentity>) -> &'static str {
+    match identity {
         Ok(it) => match it.realm.as_ref().map(|it| it.as_str()) {
             None => "none",
             Some("own") => "own",
@@ -237,72 +242,77 @@ fn realm_word(cell: &Cell, claim: &Result<Identity, NoIdentity>) -> &'static str
     }
 }
 
-type Word = fn(&Cell, &Result<Identity, NoIdentity>) -> &'static str;
+/// Either [`identity_notation`] or [`realm_notation`].
+type ToNotation = fn(&Cell, &Result<Identity, NoIdentity>) -> &'static str;
 
 /// Compares a grid for the tag `key` with the identities read from state and those predicted from
-/// the configuration. `more` is the key of an extra tag to set on each resource.
-fn check(grid: &str, key: &str, more: Option<&str>, word: Word) {
+/// the configuration. `extra` is the key of another tag, which is set to a unique value on each
+/// resource.
+fn check_grid(grid: &str, key: &str, extra: Option<&str>, to_notation: ToNotation) {
     let cells = cells(grid);
-    let more_tag = |cell: &Cell| more.map(|key| (key, format!("own/{}", cell.name)));
+    let extra_tag = |cell: &Cell| extra.map(|key| (key, format!("own/{}", cell.name)));
+    // In the first directory, the tags have been applied. In the second, they are only in the
+    // configuration, and the queue in the state is still untagged.
     let in_state = tempfile::tempdir().unwrap();
     let in_configuration = tempfile::tempdir().unwrap();
     for cell in &cells {
         let directory = in_state.path().join(&cell.name);
         if cell.own != "unknown" && cell.default != "unknown" {
-            let state = cell.applied(key, more_tag(cell));
+            let state = cell.applied_state(key, extra_tag(cell));
             write(&directory.join("terraform.tfstate"), &state);
         }
         let directory = in_configuration.path().join(&cell.name);
-        let more = more_tag(cell).map(|(key, value)| format!("{key:?} = {value:?}"));
-        let configuration = cell.configuration(key, &more.unwrap_or_default());
+        let extra = extra_tag(cell).map(|(key, value)| format!("{key:?} = {value:?}"));
+        let configuration = cell.configuration(key, &extra.unwrap_or_default());
         write(&directory.join("main.tf"), &configuration);
         let untagged = cell.state(json!({}), json!({}), json!([]));
         write(&directory.join("terraform.tfstate"), &untagged);
     }
     let (recorded, planned) = (open(in_state.path()), open(in_configuration.path()));
-    let (recorded, planned) = (rows(&recorded), rows(&planned));
-    let mut wrong = Vec::new();
+    let (recorded, planned) = (resource_by_stack(&recorded), resource_by_stack(&planned));
+    let mut mismatches = Vec::new();
     for cell in &cells {
         let place = format!("own {} over default {}", cell.own, cell.default);
         // State can't contain unknown values.
         if cell.own != "unknown" && cell.default != "unknown" {
-            let found = word(cell, recorded[&*cell.name].claim.as_ref().unwrap());
+            let found = to_notation(cell, recorded[&*cell.name].claim.as_ref().unwrap());
             if found != cell.expected {
-                wrong.push(format!("recorded, {place}: {found}, not {}", cell.expected));
+                mismatches.push(format!("recorded, {place}: {found}, not {}", cell.expected));
             }
         }
         let row = planned[&*cell.name];
         let found = match &row.change.identity_after {
-            IdentityAfter::Changed(claim) => word(cell, claim),
+            IdentityAfter::Changed(identity) => to_notation(cell, identity),
             // The identity is either unknown, or the same as in the untagged state.
             IdentityAfter::Unchanged => match cell.expected {
                 "?" => "?",
-                _ => word(cell, row.claim.as_ref().unwrap()),
+                _ => to_notation(cell, row.claim.as_ref().unwrap()),
             },
+            // No grid expects any of these.
             IdentityAfter::Reads(_) => "reads",
             IdentityAfter::UnknownId => "new id",
             IdentityAfter::Gone => "gone",
         };
         if found != cell.expected {
-            wrong.push(format!("planned, {place}: {found}, not {}", cell.expected));
+            mismatches.push(format!("planned, {place}: {found}, not {}", cell.expected));
         }
     }
-    assert_eq!(wrong, Vec::<String>::new());
+    assert_eq!(mismatches, Vec::<String>::new());
 }
 
 #[test]
 fn own_identity_tag_takes_precedence_over_default_tags() {
-    check(IDENTITIES, IDENTITY, None, identity_word);
+    check_grid(IDENTITIES, IDENTITY, None, identity_notation);
 }
 
 #[test]
 fn own_realm_tag_takes_precedence_over_default_tags_when_the_id_is_an_arn() {
-    check(REALMS, REALM, None, realm_word);
+    check_grid(REALMS, REALM, None, realm_notation);
 }
 
 #[test]
 fn own_realm_tag_takes_precedence_over_default_tags_when_the_id_is_a_tag() {
-    check(REALMS, REALM, Some(IDENTITY), realm_word);
+    check_grid(REALMS, REALM, Some(IDENTITY), realm_notation);
 }
 
 #[test]
@@ -314,10 +324,11 @@ fn resource_without_state_has_an_identity_only_if_its_own_tag_declares_one() {
         write(&path, &cell.configuration(IDENTITY, ""));
     }
     let snapshot = open(root.path());
-    let rows = rows(&snapshot);
+    let resources = resource_by_stack(&snapshot);
     for cell in &cells {
-        let claim = rows.get(&*cell.name).and_then(|it| it.planned_claim());
-        let found = claim.map(|it| identity_word(cell, &Ok(it.clone())));
+        let identity = resources.get(&*cell.name).and_then(|it| it.planned_claim());
+        let found = identity.map(|it| identity_notation(cell, &Ok(it.clone())));
+        // The ARN of a queue that doesn't exist yet is unknown here.
         let declared = ["own", "hidden"].contains(&cell.expected);
         let expected = declared.then_some(cell.expected);
         assert_eq!(
@@ -340,6 +351,7 @@ fn ids_in_default_tags_and_malformed_realms_are_reported_on_their_lines() {
             write(&directory.join("terraform.tfstate"), &untagged);
         }
         let snapshot = open(root.path());
+        // The code and line of each relevant finding, by stack.
         let mut found: BTreeMap<String, Vec<(&str, u32)>> = BTreeMap::new();
         for finding in checks::run(&snapshot, &Default::default()) {
             let source = snapshot.source(&finding.location.path).unwrap();

@@ -1,9 +1,12 @@
 //! Tests when a reference to another resource or module can be evaluated from the configuration
 //! alone.
+//!
+//! `evaluate_string` returns the value of a resource's argument, or `None` if it is unknown. In a
+//! fixture, `#- path` starts a file, and `aws_x` is a made-up resource type.
 
 use indoc::formatdoc;
 
-use super::text;
+use super::evaluate_string;
 
 #[test]
 fn references_to_attributes_that_the_provider_may_change_are_unknown() {
@@ -14,7 +17,7 @@ fn references_to_attributes_that_the_provider_may_change_are_unknown() {
               name    = "n"
               port    = "080"
               on      = "true"
-              count_  = 5
+              number  = 5
               list    = ["a"]
               ignored = "i"
               tags    = {{ Team = "t", None = null, Id = aws_x.other.id }}
@@ -26,20 +29,24 @@ fn references_to_attributes_that_the_provider_may_change_are_unknown() {
               it = {argument}
             }}
         "#};
-        text(&fixture, "aws_x.b", "it")
+        evaluate_string(&fixture, "aws_x.b", "it")
     };
+    // Providers store ordinary strings and tags as they are configured.
     assert_eq!(value_of("aws_x.a.name").as_deref(), Some("n"));
     assert_eq!(value_of("aws_x.a.tags.Team").as_deref(), Some("t"));
     assert_eq!(value_of(r#"aws_x.a.tags["Team"]"#).as_deref(), Some("t"));
-    // The provider may convert, reorder or compute these values, or keep an old one.
     for unknown in [
+        // The provider may convert these to another type, or reorder the list.
         "aws_x.a.port",
         "aws_x.a.on",
-        "aws_x.a.count_",
+        "aws_x.a.number",
         "aws_x.a.list[0]",
+        // With `ignore_changes`, the state may keep an older value.
         "aws_x.a.ignored",
+        // Only the provider knows these.
         "aws_x.a.arn",
         "aws_x.a.tags.Id",
+        // The provider drops a null tag, so the fallback is an acceptable result too.
         r#"try(aws_x.a.tags.None, "absent")"#,
     ] {
         let found = value_of(unknown);
@@ -52,6 +59,8 @@ fn references_to_attributes_that_the_provider_may_change_are_unknown() {
 
 #[test]
 fn references_to_blocks_that_may_be_disabled_are_unknown() {
+    // Evaluates `argument` when both the resource and the module call set OpenTofu's `enabled` to
+    // the given expression.
     let value_of = |enabled: &str, argument: &str| {
         let fixture = formatdoc! {r#"
             #- main.tf
@@ -79,16 +88,18 @@ fn references_to_blocks_that_may_be_disabled_are_unknown() {
               value = "n"
             }}
         "#};
-        text(&fixture, "aws_x.b", "it")
+        evaluate_string(&fixture, "aws_x.b", "it")
     };
     for argument in ["aws_x.a.name", "module.m.name"] {
+        // These are all known to be true, or convert to it.
         for enabled in ["true", "\"true\"", "\"1\"", "local.on", "!false"] {
             let found = value_of(enabled, argument);
             assert_eq!(found.as_deref(), Some("n"), "{enabled} {argument}");
         }
-        let or_else = format!(r#"try({argument}, "none")"#);
+        // These are false, unknown or invalid. Not even `try` yields a known value then.
+        let with_fallback = format!(r#"try({argument}, "none")"#);
         for enabled in ["false", "var.on", "null", "sensitive(true)", "aws_x.b.id"] {
-            for argument in [argument, &or_else] {
+            for argument in [argument, &with_fallback] {
                 assert_eq!(value_of(enabled, argument), None, "{enabled} {argument}");
             }
         }

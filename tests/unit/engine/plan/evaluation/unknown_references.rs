@@ -1,5 +1,7 @@
-//! Tests that when a realm tag can't be evaluated, we can say which references make it unknown, and
-//! why.
+//! Tests that when the value of the tag `gantrycd:resource-identity-realm` can't be evaluated, we
+//! can say which references make it unknown, and why.
+//!
+//! In a fixture, `#- path` starts a file, and `aws_x` is a made-up resource type.
 
 use gantrycd_identity::Address;
 use gantrycd_support::fixture::Fixture;
@@ -11,35 +13,35 @@ const WORKSPACE: &str = indoc! {r#"
     terraform {
       backend "s3" {}
     }
-    variable "none" {}
+    variable "unset" {}
     variable "tags" {
       type = map(string)
     }
-    variable "byhand" {
+    variable "stage" {
       default = "x"
     }
     variable "known" {
       default = "known"
     }
     locals {
-      direct = { "gantrycd:resource-identity-realm" = var.none, Name = data.aws_x.d.name }
+      direct = { "gantrycd:resource-identity-realm" = var.unset, Name = data.aws_x.d.name }
       merged = merge(var.tags, { "gantrycd:resource-identity-realm" = "r" }, local.more)
-      more   = var.known == "known" ? { (var.none) = "x" } : local.direct
-      circle = local.circle
+      more   = var.known == "known" ? { (var.unset) = "x" } : local.direct
+      cyclic = local.cyclic
     }
     module "m" {
       source = "./m"
       in     = { realm = aws_x.other.realm }
     }
-    module "away" {
-      source = "git::https://example.com/away"
+    module "not_installed" {
+      source = "git::https://example.com/m"
     }
     resource "aws_x" "other" {}
     resource "aws_x" "r" {
       tags = TAGS
     }
-    #- byhand/other.tfvars
-    byhand = "y"
+    #- envs/other.tfvars
+    stage = "y"
     #- m/main.tf
     variable "in" {}
     output "tags" {
@@ -47,7 +49,8 @@ const WORKSPACE: &str = indoc! {r#"
     }
 "#};
 
-/// Returns `REFERENCE REASON` for each reference that makes the realm in `tags` unknown.
+/// Sets the resource's tags to the expression `tags`, and returns each reference that makes its
+/// realm unknown, followed by the `UnknownReason` variant.
 fn unknown_references(tags: &str) -> Vec<String> {
     let fixture = Fixture::new(&WORKSPACE.replace("TAGS", tags));
     let snapshot = fixture.snapshot();
@@ -66,29 +69,35 @@ fn unknown_references(tags: &str) -> Vec<String> {
 #[test]
 fn references_are_traced_to_their_unknown_source() {
     for (tags, expected) in [
+        // The unknown `Name` tag doesn't affect the realm, so it isn't listed.
         (
-            r#"{ "gantrycd:resource-identity-realm" = var.none, Name = aws_x.other.id }"#,
-            &["var.none NoValue"][..],
+            r#"{ "gantrycd:resource-identity-realm" = var.unset, Name = aws_x.other.id }"#,
+            &["var.unset NoValue"][..],
         ),
-        ("local.direct", &["var.none NoValue"]),
-        ("local.merged", &["var.none NoValue"]),
+        ("local.direct", &["var.unset NoValue"]),
+        // The unknown key in `local.more` could override the realm, but the earlier `var.tags`
+        // can't.
+        ("local.merged", &["var.unset NoValue"]),
         ("merge({}, var.tags)", &["var.tags NoValue"]),
         (
-            "merge({ Name = var.none }, tomap(var.tags))",
+            "merge({ Name = var.unset }, tomap(var.tags))",
             &["var.tags NoValue"],
         ),
+        // The variable has a default, but `other.tfvars` could override it through `-var-file`.
         (
-            r#"{ "gantrycd:resource-identity-realm" = "${var.byhand}-${terraform.workspace}" }"#,
-            &[
-                "terraform.workspace RuntimeValue",
-                "var.byhand MayHaveValue",
-            ],
+            r#"{ "gantrycd:resource-identity-realm" = "${var.stage}-${terraform.workspace}" }"#,
+            &["terraform.workspace RuntimeValue", "var.stage MayHaveValue"],
         ),
         ("data.aws_x.d.tags", &["data.aws_x.d.tags ProviderValue"]),
         ("aws_x.other.tags", &["aws_x.other.tags ProviderValue"]),
+        // The value is traced through the module and back to the argument of its call.
         ("module.m.tags", &["aws_x.other.realm ProviderValue"]),
-        ("module.away.tags", &["module.away.tags UnreadModule"]),
+        (
+            "module.not_installed.tags",
+            &["module.not_installed.tags UnreadModule"],
+        ),
         ("local.nowhere", &["local.nowhere Undeclared"]),
+        // The resource has no `for_each`.
         (
             r#"{ "gantrycd:resource-identity-realm" = each.value }"#,
             &["each.value UnknownInstances"],
@@ -99,11 +108,15 @@ fn references_are_traced_to_their_unknown_source() {
 }
 
 #[test]
-fn known_absent_or_cyclic_realm_lists_no_unknown_references() {
+fn no_reference_is_blamed_unless_it_makes_the_realm_unknown() {
     for tags in [
-        r#"{ "gantrycd:resource-identity-realm" = var.known, Name = var.none }"#,
-        r#"{ Name = var.none }"#,
-        "local.circle",
+        // The realm is known.
+        r#"{ "gantrycd:resource-identity-realm" = var.known, Name = var.unset }"#,
+        // There is no realm tag.
+        r#"{ Name = var.unset }"#,
+        // A cycle has no source to blame.
+        "local.cyclic",
+        // There are no tags at all.
         "null",
     ] {
         assert!(

@@ -1,5 +1,5 @@
 //! Tests for tracking where values come from, for partially unknown values, and for evaluation
-//! limits.
+//! limits. Each test defines some [`Locals`] and evaluates them. Any `var.…` is unknown.
 //!
 //! The values themselves are compared with Terraform's in `tests/real/tools/terraform/expressions`.
 
@@ -21,8 +21,11 @@ struct Locals {
     text: String,
     path: Arc<Path>,
     expressions: HashMap<String, Arc<Expression>>,
+    /// The values so far. `None` marks a local that is still being evaluated, to break cycles.
     memo: RefCell<HashMap<String, Option<Value>>>,
+    /// Limits the total work across all evaluations.
     budget: Budget,
+    /// How often resolving a reference had to evaluate a local.
     evaluations: Cell<u32>,
 }
 
@@ -96,6 +99,7 @@ impl Scope for Locals {
     }
 }
 
+/// Returns the value under `key` in a map, which must exist.
 fn entry<'a>(value: &'a Value, key: &str) -> &'a Value {
     match value.get(key) {
         KeyLookup::Entry(entry) => &entry.value,
@@ -140,68 +144,60 @@ fn values_are_traced_to_the_source_text_they_came_from() {
         lines
         EOT
     "#});
-    let at = |name: &str| locals.get(name);
-    let expect = |value: &Value, text: &str, through: &[&str], computed: bool| {
+    let local = |name: &str| locals.get(name);
+    // Asserts that a value is the literal `text`, reached through these references.
+    let expect_literal = |value: &Value, text: &str, through: &[&str]| {
         let through = through.iter().map(|it| (*it).to_owned()).collect();
-        assert_eq!(locals.origin(value), (text, through, computed));
+        assert_eq!(locals.origin(value), (text, through, false));
     };
-    expect(&at("realm"), "alice", &[], false);
-    expect(&at("empty"), "\"\"", &[], false);
-    expect(&at("number"), "12", &[], false);
-    expect(&at("truth"), "true", &[], false);
-    expect(&at("null_"), "null", &[], false);
-    expect(&at("heredoc"), "two\nlines\n", &[], false);
+    // Asserts that a value was computed by the expression `text`.
+    let expect_computed = |value: &Value, text: &str| {
+        assert_eq!(locals.origin(value), (text, Vec::new(), true));
+    };
+    expect_literal(&local("realm"), "alice", &[]);
+    expect_literal(&local("empty"), "\"\"", &[]);
+    expect_literal(&local("number"), "12", &[]);
+    expect_literal(&local("truth"), "true", &[]);
+    expect_literal(&local("null_"), "null", &[]);
+    expect_literal(&local("heredoc"), "two\nlines\n", &[]);
     // References, and functions that return one of their arguments, preserve the origin.
-    expect(&at("text"), "alice", &["local.realm"], false);
-    expect(&at("same"), "alice", &["local.realm"], false);
-    expect(&at("choice"), "alice", &["local.realm"], false);
-    expect(&at("first"), "alice", &["local.realm"], false);
-    expect(&at("or"), "alice", &["local.realm"], false);
-    expect(&at("found"), "core", &["local.tags"], false);
-    expect(&at("none"), "none", &[], false);
-    expect(&at("item"), "alice", &["local.list", "local.realm"], false);
-    expect(entry(&at("merged"), "team"), "core", &["local.tags"], false);
-    expect(entry(&at("merged"), "owner"), "me", &[], false);
-    expect(
-        entry(&at("again"), "realm"),
+    expect_literal(&local("text"), "alice", &["local.realm"]);
+    expect_literal(&local("same"), "alice", &["local.realm"]);
+    expect_literal(&local("choice"), "alice", &["local.realm"]);
+    expect_literal(&local("first"), "alice", &["local.realm"]);
+    expect_literal(&local("or"), "alice", &["local.realm"]);
+    expect_literal(&local("found"), "core", &["local.tags"]);
+    expect_literal(&local("none"), "none", &[]);
+    expect_literal(&local("item"), "alice", &["local.list", "local.realm"]);
+    expect_literal(entry(&local("merged"), "team"), "core", &["local.tags"]);
+    expect_literal(entry(&local("merged"), "owner"), "me", &[]);
+    expect_literal(
+        entry(&local("again"), "realm"),
         "alice",
         &["local.merged", "local.tags", "local.realm"],
-        false,
     );
-    expect(entry(&at("map"), "b"), "1", &[], false);
-    expect(entry(&at("each"), "team"), "core", &["local.tags"], false);
-    expect(&at("flat").elements()[1], "q", &[], false);
-    expect(&at("splat").elements()[0], "deep", &[], false);
-    expect(
-        &at("concat").elements()[2],
+    expect_literal(entry(&local("map"), "b"), "1", &[]);
+    expect_literal(entry(&local("each"), "team"), "core", &["local.tags"]);
+    expect_literal(&local("flat").elements()[1], "q", &[]);
+    expect_literal(&local("splat").elements()[0], "deep", &[]);
+    expect_literal(
+        &local("concat").elements()[2],
         "alice",
         &["local.list", "local.realm"],
-        false,
     );
     // A set keeps the first of two equal elements.
-    let set = at("set");
-    assert_eq!(
-        set.elements()[1]
-            .origin
-            .as_ref()
-            .unwrap()
-            .location
-            .span
-            .start as usize,
-        locals.text.find("z\"").unwrap()
-    );
+    let set = local("set");
+    let origin_of_z = set.elements()[1].origin.as_ref().unwrap();
+    let first_z = locals.text.find("z\"").unwrap();
+    assert_eq!(origin_of_z.location.span.start as usize, first_z);
     // The origin of a computed value is the whole expression.
-    expect(&at("joined"), "\"${local.realm}-x\"", &[], true);
-    expect(&at("upper"), "upper(local.realm)", &[], true);
-    expect(&at("sum"), "1 + 2", &[], true);
-    expect(entry(&at("loud"), "team"), "upper(v)", &[], true);
-    expect(
-        &at("split").elements()[1],
-        r#"split(",", "u,v")"#,
-        &[],
-        true,
-    );
-    let merged = at("merged");
+    expect_computed(&local("joined"), "\"${local.realm}-x\"");
+    expect_computed(&local("upper"), "upper(local.realm)");
+    expect_computed(&local("sum"), "1 + 2");
+    expect_computed(entry(&local("loud"), "team"), "upper(v)");
+    expect_computed(&local("split").elements()[1], r#"split(",", "u,v")"#);
+    // Map keys keep their location too.
+    let merged = local("merged");
     for (key, written) in [("team", "\"team\""), ("realm", "realm"), ("owner", "owner")] {
         let KeyLookup::Entry(entry) = merged.get(key) else {
             panic!("{key}");
@@ -209,7 +205,7 @@ fn values_are_traced_to_the_source_text_they_came_from() {
         let place = entry.key_location.as_ref().unwrap();
         assert_eq!(&locals.text[place.span.range()], written);
     }
-    assert_eq!(locals.origin(&at("keys").elements()[1]).0, "\"team\"");
+    assert_eq!(locals.origin(&local("keys").elements()[1]).0, "\"team\"");
 }
 
 #[test]
@@ -248,6 +244,7 @@ fn unknown_map_entry_does_not_make_the_other_entries_unknown() {
         KeyLookup::Unknown => "unknown".into(),
     };
     for (name, key, found) in [
+        // An unknown map or key may override the entries before it, but not those after it.
         ("before", "a", "unknown"),
         ("before", "b", "3"),
         ("before", "z", "unknown"),
@@ -259,6 +256,7 @@ fn unknown_map_entry_does_not_make_the_other_entries_unknown() {
         ("key", "a", "unknown"),
         ("key", "b", "2"),
         ("nested", "a", "1"),
+        // With an unknown condition, only what both branches agree on is known.
         ("either", "a", "1"),
         ("either", "b", "?"),
         ("either", "c", "unknown"),
@@ -268,9 +266,11 @@ fn unknown_map_entry_does_not_make_the_other_entries_unknown() {
         ("perhaps", "c", "absent"),
         ("again", "b", "3"),
         ("again", "c", "absent"),
+        // The unknown branch isn't taken, but its type could still convert the number to a string.
         ("other", "a", "1"),
         ("other", "n", "?"),
         ("other", "z", "absent"),
+        // Known entries survive a `for` expression and a conversion.
         ("for_", "A", "1!"),
         ("for_", "B", "unknown"),
         ("map", "a", "1"),
@@ -280,6 +280,8 @@ fn unknown_map_entry_does_not_make_the_other_entries_unknown() {
     let nested = locals.get("nested");
     assert_eq!(entry(entry(&nested, "c"), "d").as_text(), Some("x"));
     for (name, value) in [
+        // `local.after` has the key `a`, but may or may not have `b`, so no fallback for `b` is
+        // certain. `local.other` certainly lacks `b`.
         ("missing", None),
         ("there", Some("1")),
         ("index", Some("1")),
@@ -288,15 +290,14 @@ fn unknown_map_entry_does_not_make_the_other_entries_unknown() {
         ("sure", Some("d")),
         ("try_", Some("1")),
         ("doubtful", None),
+        // The unknown value can't affect these results.
         ("equal", Some("same")),
         ("list", Some("b")),
     ] {
         assert_eq!(locals.get(name).as_text(), value, "{name}");
     }
-    assert!(
-        locals.fails("fails"),
-        "of an object that is known to have two keys"
-    );
+    // A key that is certainly missing is an error, whereas one that may exist is only unknown.
+    assert!(locals.fails("fails"));
     assert!(!locals.fails("missing"));
     assert!(!locals.get("length").is_known());
     assert!(matches!(locals.get("logic").data, ValueData::Bool(false)));
@@ -321,6 +322,8 @@ fn values_that_exceed_the_evaluation_limits_are_unknown() {
         }
         text.push_str(&format!("c{n} = upper(lower(\"${{local.c{before}}}\"))\n"));
     }
+    // A cycle, deeply nested lists, nested calls that are still within the limit, and a very long
+    // sum.
     text.push_str("circle = { a = local.circle, b = \"x\" }\n");
     text.push_str(&format!(
         "deep = {}1{}\n",
@@ -333,6 +336,8 @@ fn values_that_exceed_the_evaluation_limits_are_unknown() {
         ")".repeat(120)
     ));
     text.push_str(&format!("sum = 1{}\n", " + 1".repeat(20_000)));
+    // Expressions whose results would be enormous or slow to compute.
+    text.push_str(&format!("power = {}\n", ["1e200"; 41].join(" * ")));
     text.push_str(
         indoc! {r#"
 
@@ -340,7 +345,6 @@ fn values_that_exceed_the_evaluation_limits_are_unknown() {
             wide     = format("%1000000000d", 1)
             product  = setproduct(range(1000), range(1000), range(1000), range(1000))
             indented = indent(1000000000, "a\nb")
-            power    = 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200 * 1e200
             huge     = 1e999999999
             pattern  = regexall("(a{0,900}){0,900}", "aaaa")
             loops    = [for a in range(1000) : [for b in range(1000) : [for c in range(1000) : a + b + c]]]
@@ -356,7 +360,8 @@ fn values_that_exceed_the_evaluation_limits_are_unknown() {
     ] {
         assert!(!locals.get(name).is_wholly_known(), "{name}");
     }
-    // Those values used up the evaluation budget, so start again with a new one.
+    // Those values used up the evaluation budget, so start again with a new one. Moderate
+    // nesting and chains, and the rest of a cyclic map, can be evaluated.
     let locals = Locals::read(&text);
     assert_eq!(locals.get("calls").as_text(), Some("X"));
     assert_eq!(locals.get("c30").as_text(), Some("C"));
@@ -395,7 +400,7 @@ fn deeply_nested_expressions_do_not_overflow_the_stack() {
 }
 
 #[test]
-fn locals_are_evaluated_once() {
+fn local_is_evaluated_once_however_often_it_is_referenced() {
     let locals = Locals::read(indoc! {r#"
         common = { Team = "core", Env = "prod" }
         tags   = merge(local.common, { Name = "web-${local.common.Env}" })
@@ -403,5 +408,6 @@ fn locals_are_evaluated_once() {
     for _ in 0..3 {
         assert_eq!(locals.get("tags").entries().len(), 3);
     }
+    // `local.common` was referenced six times.
     assert_eq!(locals.evaluations.get(), 1);
 }

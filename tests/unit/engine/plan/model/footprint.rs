@@ -1,4 +1,8 @@
-//! Tests for tags that the configuration decodes from YAML or JSON files.
+//! Tests that tags decoded from a YAML or JSON file are checked like those written in HCL. The
+//! tests use the realm tag, whose value may not contain a space or a slash.
+//!
+//! In a fixture, `#- path` starts a file and `$0` is the cursor. `check` expects exactly the
+//! findings marked by `^^^ code: text` lines, where `text` is part of the message.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_support::fixture::{Fixture, check, check_no_action};
@@ -13,6 +17,7 @@ const MAIN: &str = indoc! {r#"
     #- config.yaml
 "#};
 
+/// The non-ASCII comment and the YAML anchor must not throw off the locations.
 #[test]
 fn findings_are_located_in_the_yaml_file() {
     check(&formatdoc! {r#"
@@ -31,6 +36,8 @@ fn findings_are_located_in_the_yaml_file() {
 
 #[test]
 fn yaml_file_that_terraform_cannot_decode_has_no_findings() {
+    // A syntax error, a second document or a custom YAML tag makes `yamldecode` fail, so the
+    // malformed realm `a/b` never reaches the queue.
     for rest in ["broken: [", "---\nsecond: document", "tagged: !secret x"] {
         check(&formatdoc! {"
             {MAIN}tags:
@@ -46,6 +53,7 @@ fn realm_tag_from_a_json_file_is_part_of_the_predicted_identity() {
     let tags = r#"{"tags": {"gantrycd:resource-identity-realm": "blue"}}"#;
     let state =
         "#- live/terraform.tfstate\naws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
+    // Use `jsondecode` and `config.json` instead.
     let snapshot = Fixture::new(&format!(
         "{}{tags}\n{state}\n",
         MAIN.replace("yaml", "json")
@@ -74,11 +82,6 @@ fn saving_the_yaml_file_updates_the_findings() {
     let (snapshot, diff) = analyzer.update(&mut workspace);
     assert!(diff.files.contains(&*path));
     let findings = gantrycd_checks::run(&snapshot, &Default::default());
-    assert_eq!(
-        snapshot
-            .source(&path)
-            .unwrap()
-            .slice(findings[0].location.span),
-        "a/b"
-    );
+    let source = snapshot.source(&path).unwrap();
+    assert_eq!(source.slice(findings[0].location.span), "a/b");
 }

@@ -6,8 +6,10 @@ use gantrycd_plan::QueryCache;
 fn value_is_computed_once_per_type_and_queries_can_nest() {
     let query_cache = QueryCache::default();
     assert_eq!(query_cache.get::<u32>(), None);
+    // Computing the `String` also computes and caches the `u32`.
     let outer = query_cache.get_or_init(|| query_cache.get_or_init(|| 7_u32).to_string());
     assert_eq!(outer, "7");
+    // The cached value wins over a new computation.
     assert_eq!(query_cache.get_or_init(|| 8_u32), &7);
     assert_eq!(query_cache.get::<u32>(), Some(&7));
 }

@@ -1,17 +1,21 @@
-//! Tests the reasons reported for a resource's predicted identity after the next apply. The
-//! expected strings are the names of `PlanReason` variants, as returned by `PlanReason::name`.
+//! Tests the reason that is given for a resource's predicted identity after the next apply. The
+//! identity is the object's ID plus an optional realm, which comes from a tag. The expected strings
+//! are the names of the `PlanReason` variants in JSON output.
+//!
+//! A resource in the state is written as its address, followed by `arn=…`, its realm tag `realm=…`,
+//! `untaggable` if it has no tag attributes, or `deposed=…`.
 
 use gantrycd_claims::RowRef;
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
-/// Returns the reason for the predicted identity of `row`, the only resource in a stack's state.
-fn reason_name(configuration: &str, row: &str) -> &'static str {
+/// Returns the reason for the predicted identity of the only resource in `state`.
+fn reason_name(configuration: &str, state: &str) -> &'static str {
     let text = formatdoc! {"
         #- a/main.tf
         {configuration}
         #- a/terraform.tfstate
-        {row}
+        {state}
     "};
     let snapshot = Fixture::new(&text).snapshot();
     snapshot
@@ -26,58 +30,74 @@ fn reason_name(configuration: &str, row: &str) -> &'static str {
 }
 
 #[test]
-fn predicted_identity_reports_the_reason_behind_it() {
+fn each_identity_prediction_is_labeled_with_its_reason() {
     let queue = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
-    let tagged = |tags: &str| {
+    let block = |body: &str| {
         formatdoc! {r#"
             resource "aws_sqs_queue" "q" {{
-              {tags}
+              {body}
             }}"#}
     };
-    let realm =
+    let realm_tag =
         |value: &str| format!(r#"tags = {{ "gantrycd:resource-identity-realm" = {value} }}"#);
-    let own = tagged(&realm("\"r\""));
+    let block_with_realm = block(&realm_tag("\"r\""));
     let variable = indoc! {r#"
         variable "r" {
           default = "r"
         }
     "#};
-    let ignoring = indoc! {r#"
+    let provider_ignoring_tags = indoc! {r#"
         provider "aws" {
           ignore_tags {
             keys = [var.x]
           }
         }
     "#};
-    let with = |more: &str| format!("{queue} {more}");
-    for (configuration, row, expected) in [
-        (own.clone(), queue.to_owned(), "configured"),
+    let queue_with = |more: &str| format!("{queue} {more}");
+    for (configuration, state, expected) in [
+        // The realm tag is known, from a literal or from a variable's default.
+        (block_with_realm.clone(), queue.to_owned(), "configured"),
         (
-            format!("{variable}{}", tagged(&realm("var.r"))),
+            format!("{variable}{}", block(&realm_tag("var.r"))),
             queue.to_owned(),
             "configured",
         ),
-        // The state is stronger evidence than a default.
+        // The state has another realm, which is stronger evidence than a default.
         (
-            format!("{variable}{}", tagged(&realm("var.r"))),
-            with("realm=s"),
+            format!("{variable}{}", block(&realm_tag("var.r"))),
+            queue_with("realm=s"),
             "defaults-only",
         ),
-        (tagged(&realm("var.x")), queue.to_owned(), "not-known"),
+        // `var.x` is unknown.
+        (block(&realm_tag("var.x")), queue.to_owned(), "not-known"),
         // The configuration has no gantrycd tags at all.
-        (tagged(""), queue.to_owned(), "unspoken"),
-        (own.clone(), with("untaggable"), "takes-no-tags"),
+        (block(""), queue.to_owned(), "unspoken"),
+        // The tag is configured, but may never reach the state.
         (
-            tagged(&format!(
+            block_with_realm.clone(),
+            queue_with("untaggable"),
+            "takes-no-tags",
+        ),
+        (
+            block(&format!(
                 "{}\n  lifecycle {{\n    ignore_changes = all\n  }}",
-                realm("\"r\"")
+                realm_tag("\"r\"")
             )),
             queue.to_owned(),
             "ignores-changes",
         ),
-        (format!("{ignoring}{own}"), queue.to_owned(), "ignores-tags"),
-        (tagged("count = 0"), queue.to_owned(), "counted-out"),
-        (own.clone(), with("deposed=abcd1234"), "deposed"),
+        (
+            format!("{provider_ignoring_tags}{block_with_realm}"),
+            queue.to_owned(),
+            "ignores-tags",
+        ),
+        // The apply removes the object.
+        (block("count = 0"), queue.to_owned(), "counted-out"),
+        (
+            block_with_realm.clone(),
+            queue_with("deposed=abcd1234"),
+            "deposed",
+        ),
         (
             indoc! {"
                 removed {
@@ -88,6 +108,7 @@ fn predicted_identity_reports_the_reason_behind_it() {
             "removed",
         ),
         ("locals {}".to_owned(), queue.to_owned(), "undeclared"),
+        // A syntax error may hide the block.
         (
             r#"resource "aws_sqs_queue" {"#.to_owned(),
             queue.to_owned(),
@@ -100,9 +121,9 @@ fn predicted_identity_reports_the_reason_behind_it() {
         ),
     ] {
         assert_eq!(
-            reason_name(&configuration, &row),
+            reason_name(&configuration, &state),
             expected,
-            "{configuration}\n{row}"
+            "{configuration}\n{state}"
         );
     }
 }

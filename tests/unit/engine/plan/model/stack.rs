@@ -6,11 +6,13 @@ use indoc::formatdoc;
 
 #[test]
 fn terraform_workspace_is_known_unless_a_cloud_or_remote_backend_selects_it() {
-    let is_known = |settings: &str, name: &str| {
+    // Whether `terraform.workspace` can be evaluated in a stack with this `backend` or `cloud`
+    // block. Its cached state, in `.gantrycd/state`, calls it `name`. `#- path` starts a file.
+    let is_known = |backend: &str, name: &str| {
         let text = formatdoc! {r#"
             #- a/main.tf
             terraform {{
-              {settings} {{}}
+              {backend} {{}}
             }}
             resource "aws_vpc" "v" {{
               cidr_block = terraform.workspace
@@ -19,15 +21,16 @@ fn terraform_workspace_is_known_unless_a_cloud_or_remote_backend_selects_it() {
             {{"version": 1, "name": "{name}", "resources": [{{"address": "aws_vpc.v", "attributes": {{}}}}]}}
         "#};
         let snapshot = Fixture::new(&text).snapshot();
-        let at = snapshot.stack_id(name);
+        let stack = snapshot.stack_id(name);
         let address = Address::parse("aws_vpc.v").unwrap();
-        let value = snapshot.argument_value(at.unwrap(), &address, "cidr_block");
+        let value = snapshot.argument_value(stack.unwrap(), &address, "cidr_block");
         value.unwrap().is_wholly_known()
     };
     assert!(is_known(r#"backend "s3""#, "a"));
     assert!(is_known(r#"backend "local""#, "a"));
     // The name of the cached state, `a@dev`, reveals the workspace.
     assert!(is_known("cloud", "a@dev"));
+    // Otherwise, these backends may select any workspace.
     assert!(!is_known("cloud", "a"));
     assert!(!is_known(r#"backend "remote""#, "a"));
 }

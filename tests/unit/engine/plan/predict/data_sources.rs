@@ -2,6 +2,11 @@
 //!
 //! In most tests, stack `web` reads a load balancer of stack `net`, and `LB` stands for its ARN. A
 //! dependency exists `Always`, only `UntilApply`, or only `AfterApply`.
+//!
+//! In a fixture, `#- path` starts a file, and each line of a state is a resource address followed
+//! by its attributes. `realm=` sets the realm tag, which keeps equal IDs apart. `id=` sets the
+//! identity tag, which replaces the ARN as the ID, or opts out if it is `null`. With `all-`, a tag
+//! comes from `default_tags`, and `untaggable` means that no tags are recorded.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_support::fixture::Fixture;
@@ -29,22 +34,24 @@ fn dependencies(text: &str) -> Vec<String> {
     dependency_lines(&Fixture::new(text).snapshot())
 }
 
-/// Returns the dependencies in a fixture where `net` manages the load balancer. `reads` contains
-/// the other files, and `owner` is appended to the load balancer's line in the state.
-fn dependencies_on_net(reads: &str, owner: &str) -> Vec<String> {
+/// Returns the dependencies in a fixture where `net` manages the load balancer. `files` contains
+/// the other files, and `owner_tags` the load balancer's tags in the state.
+fn dependencies_on_net(files: &str, owner_tags: &str) -> Vec<String> {
     let text = formatdoc! {r#"
         #- net/terraform.tfstate
-        aws_lb.web arn={LB} {owner}
+        aws_lb.web arn={LB} {owner_tags}
         #- web/backend.tf
         terraform {{
           backend "s3" {{}}
         }}
         {}
-    "#, reads.replace("LB", LB)};
+    "#, files.replace("LB", LB)};
     dependencies(&text)
 }
 
-const DEPENDENCY: &str = "web/data.aws_lb.web > net/aws_lb.web AfterApply";
+const NO_DEPENDENCY: [&str; 0] = [];
+/// The dependency that a new data source in `web` creates.
+const NEW_DEPENDENCY: &str = "web/data.aws_lb.web > net/aws_lb.web AfterApply";
 
 /// Returns a provider block that sets the default tag `gantrycd:KEY` to the expression `value`.
 fn default_tags(key: &str, value: &str) -> String {
@@ -59,7 +66,7 @@ fn default_tags(key: &str, value: &str) -> String {
 
 #[test]
 fn new_data_source_with_a_known_arn_depends_on_the_owning_stack() {
-    for reads in [
+    for files in [
         indoc! {r#"
             #- web/main.tf
             data "aws_lb" "web" {
@@ -101,7 +108,7 @@ fn new_data_source_with_a_known_arn_depends_on_the_owning_stack() {
             #- web/terraform.tfstate
             aws_s3_bucket.b arn=arn:aws:s3:::b"#},
     ] {
-        assert_eq!(dependencies_on_net(reads, ""), [DEPENDENCY], "{reads}");
+        assert_eq!(dependencies_on_net(files, ""), [NEW_DEPENDENCY], "{files}");
     }
 }
 
@@ -136,6 +143,7 @@ fn each_data_source_and_module_instance_is_resolved_separately() {
         "#},
         "",
     );
+    // `LB2` is an ARN that no stack manages, and `none` and `some` may have no instances.
     assert_eq!(
         found,
         [
@@ -146,7 +154,7 @@ fn each_data_source_and_module_instance_is_resolved_separately() {
 }
 
 #[test]
-fn uncertain_data_sources_have_no_dependency() {
+fn data_source_that_may_not_read_the_object_creates_no_dependency() {
     let data = |body: &str| {
         formatdoc! {r#"
             #- web/main.tf
@@ -155,27 +163,30 @@ fn uncertain_data_sources_have_no_dependency() {
             }}
         "#}
     };
-    for reads in [
-        data(r#"  name = "LB""#),
-        data("  arn = var.lb"),
-        data("  arn = null"),
-        data(r#"  arn = """#),
-        data(r#"  arn = "web""#),
-        data("  arn = aws_lb.own.arn"),
-        data(r#"  arn = sensitive("LB")"#),
-        // An opted-out data source.
-        data(r#"  arn = "LB" # gantrycd:resource-identity: ignore=true"#),
-        data("  arn  = \"LB\"\n  tags = { \"gantrycd:resource-identity\" = \"null\" }"),
-        data("  arn  = \"LB\"\n  tags = { \"gantrycd:resource-identity\" = \"x\" }"),
-        data("  arn  = \"LB\"\n  tags = var.tags"),
-        data(r#"  arn = "LB""#) + &default_tags("resource-identity", "\"null\""),
-        data(r#"  arn = "LB""#) + &default_tags("resource-identity", "var.x"),
-        data(r#"  arn = "LB""#) + &default_tags("resource-identity-realm", "var.x"),
-        data(r#"  arn = "LB""#) + &default_tags("resource-identity-realm", "\"not a realm\""),
+    for files in [
+        // The data source has no known, valid and non-sensitive `arn`.
+        data(r#"name = "LB""#),
+        data("arn = var.lb"),
+        data("arn = null"),
+        data(r#"arn = """#),
+        data(r#"arn = "web""#),
+        data("arn = aws_lb.own.arn"),
+        data(r#"arn = sensitive("LB")"#),
+        // The data source opts out.
+        data(r#"arn = "LB" # gantrycd:resource-identity: ignore=true"#),
+        data("arn  = \"LB\"\n  tags = { \"gantrycd:resource-identity\" = \"null\" }"),
+        // Its tags declare another ID, or are unknown.
+        data("arn  = \"LB\"\n  tags = { \"gantrycd:resource-identity\" = \"x\" }"),
+        data("arn  = \"LB\"\n  tags = var.tags"),
+        // The provider's default tags opt out, are unknown, or contain a malformed realm.
+        data(r#"arn = "LB""#) + &default_tags("resource-identity", "\"null\""),
+        data(r#"arn = "LB""#) + &default_tags("resource-identity", "var.x"),
+        data(r#"arn = "LB""#) + &default_tags("resource-identity-realm", "var.x"),
+        data(r#"arn = "LB""#) + &default_tags("resource-identity-realm", "\"not a realm\""),
         // Another type for the same object, another object, another provider.
-        data(r#"  arn = "LB""#).replace("aws_lb", "aws_alb"),
-        data(r#"  arn = "LB0""#),
-        data(r#"  arn = "LB""#)
+        data(r#"arn = "LB""#).replace("aws_lb", "aws_alb"),
+        data(r#"arn = "LB0""#),
+        data(r#"arn = "LB""#)
             + indoc! {r#"
                 terraform {
                   required_providers {
@@ -183,29 +194,29 @@ fn uncertain_data_sources_have_no_dependency() {
                   }
                 }
             "#},
-        data("  arn = \"LB\"\n  provider = google"),
+        data("arn = \"LB\"\n  provider = google"),
         // A syntax error.
-        data("  arn = \"LB\"\n  count = ("),
+        data("arn = \"LB\"\n  count = ("),
     ] {
-        assert_eq!(dependencies_on_net(&reads, ""), [""; 0], "{reads}");
+        assert_eq!(dependencies_on_net(&files, ""), NO_DEPENDENCY, "{files}");
     }
-    // An ARN of another type.
-    let foreign = "arn:aws:s3:::lake";
+    // The `arn` of this type names the registered bucket, not the resource itself.
+    let bucket_arn = "arn:aws:s3:::lake";
     assert!(
         dependencies(&formatdoc! {r#"
             #- a/terraform.tfstate
-            aws_lakeformation_resource.r arn={foreign}
+            aws_lakeformation_resource.r arn={bucket_arn}
             #- b/main.tf
             terraform {{
               backend "s3" {{}}
             }}
             data "aws_lakeformation_resource" "r" {{
-              arn = "{foreign}"
+              arn = "{bucket_arn}"
             }}
         "#})
         .is_empty()
     );
-    // The owner is in the same stack, or the reader may never be applied.
+    // A stack doesn't depend on itself.
     let own = formatdoc! {r#"
         #- a/main.tf
         resource "aws_lb" "web" {{}}
@@ -215,6 +226,7 @@ fn uncertain_data_sources_have_no_dependency() {
     "#};
     let state = format!("#- a/terraform.tfstate\naws_lb.web arn={LB}\n");
     assert!(dependencies(&[&*own, &state].concat()).is_empty());
+    // `b` has neither a backend nor state, so it may never be applied.
     let elsewhere = own.replace(r#"resource "aws_lb" "web" {}"#, "");
     let elsewhere = elsewhere.replace("a/main.tf", "b/main.tf");
     assert!(dependencies(&[&*elsewhere, &state].concat()).is_empty());
@@ -228,8 +240,8 @@ fn reading_an_opted_out_resource_creates_no_dependency() {
           arn = "LB"
         }
     "#};
-    assert_eq!(dependencies_on_net(data, "id=null"), [""; 0]);
-    assert_eq!(dependencies_on_net(data, "all-id=null"), [""; 0]);
+    assert_eq!(dependencies_on_net(data, "id=null"), NO_DEPENDENCY);
+    assert_eq!(dependencies_on_net(data, "all-id=null"), NO_DEPENDENCY);
     let ignored = indoc! {r#"
         #- net/main.tf
         # gantrycd:resource-identity: ignore=true
@@ -237,14 +249,17 @@ fn reading_an_opted_out_resource_creates_no_dependency() {
     "#};
     assert_eq!(
         dependencies_on_net(&format!("{data}{ignored}"), ""),
-        [""; 0]
+        NO_DEPENDENCY
     );
     // The opt-out or the deletion hasn't been applied yet.
-    let until = |it: &str| format!("{data}#- net/main.tf\n{it}");
-    let out = default_tags("resource-identity", "\"null\"");
-    let out = until(&format!("{out}resource \"aws_lb\" \"web\" {{}}\n"));
-    assert_eq!(dependencies_on_net(&out, ""), [""; 0]);
-    assert_eq!(dependencies_on_net(&until("locals {}\n"), ""), [""; 0]);
+    let with_owner = |it: &str| format!("{data}#- net/main.tf\n{it}");
+    let opt_out = default_tags("resource-identity", "\"null\"");
+    let opted_out = with_owner(&format!("{opt_out}resource \"aws_lb\" \"web\" {{}}\n"));
+    assert_eq!(dependencies_on_net(&opted_out, ""), NO_DEPENDENCY);
+    assert_eq!(
+        dependencies_on_net(&with_owner("locals {}\n"), ""),
+        NO_DEPENDENCY
+    );
 }
 
 #[test]
@@ -256,15 +271,17 @@ fn new_data_source_only_depends_on_a_resource_in_the_same_realm() {
         }
     "#};
     let live = default_tags("resource-identity-realm", "\"live\"");
-    let applied = |realm: &str| {
-        let reads = format!("{data}{live}");
-        dependencies_on_net(&reads, realm)
+    // The data source is assumed to read from the realm in its provider's `default_tags`, here
+    // `live`.
+    let with_owner_tags = |tags: &str| {
+        let files = format!("{data}{live}");
+        dependencies_on_net(&files, tags)
     };
-    assert_eq!(applied("all-realm=live"), [DEPENDENCY]);
-    assert_eq!(applied("realm=live"), [DEPENDENCY]);
-    assert_eq!(applied("all-realm=other"), [""; 0]);
-    assert_eq!(applied(""), [""; 0]);
-    assert_eq!(dependencies_on_net(data, "all-realm=live"), [""; 0]);
+    assert_eq!(with_owner_tags("all-realm=live"), [NEW_DEPENDENCY]);
+    assert_eq!(with_owner_tags("realm=live"), [NEW_DEPENDENCY]);
+    assert_eq!(with_owner_tags("all-realm=other"), NO_DEPENDENCY);
+    assert_eq!(with_owner_tags(""), NO_DEPENDENCY);
+    assert_eq!(dependencies_on_net(data, "all-realm=live"), NO_DEPENDENCY);
     // A data source's own tags filter the lookup, so they take precedence over `default_tags`.
     let own = data.replace(
         "arn =",
@@ -272,11 +289,11 @@ fn new_data_source_only_depends_on_a_resource_in_the_same_realm() {
     );
     assert_eq!(
         dependencies_on_net(&format!("{own}{live}"), "realm=mine"),
-        [DEPENDENCY]
+        [NEW_DEPENDENCY]
     );
     assert_eq!(
         dependencies_on_net(&format!("{own}{live}"), "realm=live"),
-        [""; 0]
+        NO_DEPENDENCY
     );
     // With `ignore_tags`, the data source would never see the realm.
     let ignoring = live.replace(
@@ -285,15 +302,15 @@ fn new_data_source_only_depends_on_a_resource_in_the_same_realm() {
     );
     assert_eq!(
         dependencies_on_net(&format!("{data}{ignoring}"), "realm=live"),
-        [""; 0]
+        NO_DEPENDENCY
     );
     // Not every type of data source exposes tags, so the realm can't be assumed.
-    let activity = |row: &str| {
+    let with_state_of_b = |state: &str| {
         dependencies(&formatdoc! {r#"
             #- a/terraform.tfstate
             aws_sfn_activity.a arn=arn:aws:states:eu-west-1:111122223333:activity:a realm=live
             #- b/terraform.tfstate
-            {row}
+            {state}
             #- b/main.tf
             {live}data "aws_sfn_activity" "a" {{
               arn = "arn:aws:states:eu-west-1:111122223333:activity:a"
@@ -302,10 +319,10 @@ fn new_data_source_only_depends_on_a_resource_in_the_same_realm() {
         "#})
     };
     let b = "data.aws_sfn_activity.b arn=arn:aws:states:eu-west-1:111122223333:activity:b";
-    assert!(activity(&format!("{b} untaggable")).is_empty());
-    assert!(activity("").is_empty());
+    assert!(with_state_of_b(&format!("{b} untaggable")).is_empty());
+    assert!(with_state_of_b("").is_empty());
     // Another data source in the state proves that this type does expose them.
-    assert_eq!(activity(b).len(), 1);
+    assert_eq!(with_state_of_b(b).len(), 1);
 }
 
 #[test]
@@ -328,10 +345,16 @@ fn data_source_takes_its_realm_from_the_provider_configuration_it_uses() {
         "#}
     };
     let by_alias = aliased("provider = aws.live");
-    assert_eq!(dependencies_on_net(&by_alias, "realm=live"), [DEPENDENCY]);
-    assert_eq!(dependencies_on_net(&by_alias, ""), [""; 0]);
-    assert_eq!(dependencies_on_net(&aliased(""), "realm=live"), [""; 0]);
-    assert_eq!(dependencies_on_net(&aliased(""), ""), [DEPENDENCY]);
+    assert_eq!(
+        dependencies_on_net(&by_alias, "realm=live"),
+        [NEW_DEPENDENCY]
+    );
+    assert_eq!(dependencies_on_net(&by_alias, ""), NO_DEPENDENCY);
+    assert_eq!(
+        dependencies_on_net(&aliased(""), "realm=live"),
+        NO_DEPENDENCY
+    );
+    assert_eq!(dependencies_on_net(&aliased(""), ""), [NEW_DEPENDENCY]);
 
     let mapped = |providers: &str| {
         formatdoc! {r#"
@@ -346,53 +369,63 @@ fn data_source_takes_its_realm_from_the_provider_configuration_it_uses() {
             }}
         "#}
     };
-    let expected = DEPENDENCY.replace("web/data", "web/module.m.data");
+    let expected = NEW_DEPENDENCY.replace("web/data", "web/module.m.data");
     let by_map = mapped("providers = { aws = aws.live }");
     assert_eq!(dependencies_on_net(&by_map, "realm=live"), [&*expected]);
-    assert_eq!(dependencies_on_net(&by_map, ""), [""; 0]);
+    assert_eq!(dependencies_on_net(&by_map, ""), NO_DEPENDENCY);
     assert_eq!(dependencies_on_net(&mapped(""), ""), [&*expected]);
-    assert_eq!(dependencies_on_net(&mapped(""), "realm=live"), [""; 0]);
+    assert_eq!(
+        dependencies_on_net(&mapped(""), "realm=live"),
+        NO_DEPENDENCY
+    );
 }
 
-/// Returns the dependencies in a fixture where the data source is already in the state. `data` is
-/// the configuration of `web`, and `row` the ARN and tags that it read. `owner` is the
-/// configuration of `net`, and `rows` its state.
-fn dependencies_of_web(data: &str, row: &str, owner: &str, rows: &str) -> Vec<String> {
-    let data = data.replace("LB", LB);
-    let (row, rows) = (row.replace("LB", LB), rows.replace("LB", LB));
+/// Returns the dependencies in a fixture where the data source is already in the state of `web`.
+/// `last_read` is the ARN that it read, followed by any tags.
+fn dependencies_of_web(
+    web_config: &str,
+    last_read: &str,
+    net_config: &str,
+    net_state: &str,
+) -> Vec<String> {
+    let web_config = web_config.replace("LB", LB);
+    let (last_read, net_state) = (last_read.replace("LB", LB), net_state.replace("LB", LB));
     // If `net` has no configuration, only its state is used.
-    let owner = match owner {
+    let net_file = match net_config {
         "" => String::new(),
-        owner => format!("#- net/main.tf\n{owner}\n"),
+        blocks => format!("#- net/main.tf\n{blocks}\n"),
     };
     dependencies(&formatdoc! {"
-        {owner}#- net/terraform.tfstate
-        {rows}
+        {net_file}#- net/terraform.tfstate
+        {net_state}
         #- web/main.tf
-        {data}
+        {web_config}
         #- web/terraform.tfstate
-        data.aws_lb.web arn={row}
+        data.aws_lb.web arn={last_read}
     "})
 }
 
 #[test]
 fn existing_dependency_remains_unless_the_data_source_is_removed_or_retargeted() {
-    let owners = indoc! {r#"
+    let net_config = indoc! {r#"
         resource "aws_lb" "web" {}
         resource "aws_lb" "other" {}
     "#};
-    let rows = "aws_lb.web arn=LB\naws_lb.other arn=LB-other";
+    let net_state = "aws_lb.web arn=LB\naws_lb.other arn=LB-other";
+    // Returns each dependency as the name of a load balancer in `net` and a timing, when the data
+    // source that last read `web` has this body.
     let dependencies_with = |body: &str| {
         let data = formatdoc! {r#"
             data "aws_lb" "web" {{
               {body}
             }}"#};
-        let found = dependencies_of_web(&data, "LB", owners, rows);
+        let found = dependencies_of_web(&data, "LB", net_config, net_state);
         let short = |it: &String| it.replace("web/data.aws_lb.web > net/aws_lb.", "");
         found.iter().map(short).collect::<Vec<_>>()
     };
     assert_eq!(dependencies_with(""), ["web Always"]);
     assert_eq!(dependencies_with(r#"arn = "LB""#), ["web Always"]);
+    // Only a known `arn` proves that it reads another object.
     assert_eq!(dependencies_with(r#"name = "other""#), ["web Always"]);
     assert_eq!(dependencies_with("arn = var.lb"), ["web Always"]);
     assert_eq!(
@@ -404,10 +437,11 @@ fn existing_dependency_remains_unless_the_data_source_is_removed_or_retargeted()
         ["web UntilApply"]
     );
     assert_eq!(dependencies_with("count = 0"), ["web UntilApply"]);
-    // These aren't complete ARNs, so they may still refer to the same object.
-    let short = &LB[..LB.len() - 2];
+    // Some data sources accept a prefix of an ARN, or `x.x.x` for the latest version, so these may
+    // still refer to the same object. So may a value that isn't an ARN.
+    let prefix = LB.strip_suffix("/1").unwrap();
     assert_eq!(
-        dependencies_with(&format!(r#"arn = "{short}""#)),
+        dependencies_with(&format!(r#"arn = "{prefix}""#)),
         ["web Always"]
     );
     assert_eq!(
@@ -422,11 +456,12 @@ fn existing_dependency_remains_unless_the_data_source_is_removed_or_retargeted()
           arn = "LB-other"
         }}"#};
     assert_eq!(
-        dependencies_of_web(&data, "LB", owners, rows),
+        dependencies_of_web(&data, "LB", net_config, net_state),
         ["web/data.aws_lb.web > net/aws_lb.web UntilApply"]
     );
+    // The data source is deleted.
     assert_eq!(
-        dependencies_of_web("locals {}", "LB", owners, rows),
+        dependencies_of_web("locals {}", "LB", net_config, net_state),
         ["web/data.aws_lb.web > net/aws_lb.web UntilApply"]
     );
     // The state is stronger evidence than a default.
@@ -438,16 +473,17 @@ fn existing_dependency_remains_unless_the_data_source_is_removed_or_retargeted()
           arn = var.lb
         }"#};
     assert_eq!(
-        dependencies_of_web(default, "LB", owners, rows),
+        dependencies_of_web(default, "LB", net_config, net_state),
         ["web/data.aws_lb.web > net/aws_lb.web Always"]
     );
 }
 
 #[test]
-fn dependency_reflects_pending_changes_to_the_resource_being_read() {
+fn dependency_starts_or_ends_with_the_next_apply_of_the_upstream_stack() {
     let data = r#"data "aws_lb" "web" {}"#;
-    let dependencies_with =
-        |row: &str, owner: &str, rows: &str| dependencies_of_web(data, row, owner, rows);
+    let dependencies_with = |last_read: &str, net_config: &str, net_state: &str| {
+        dependencies_of_web(data, last_read, net_config, net_state)
+    };
     let expected = |when: &str| format!("web/data.aws_lb.web > net/aws_lb.web {when}");
     let owner = |tags: &str| {
         formatdoc! {r#"
@@ -456,17 +492,19 @@ fn dependency_reflects_pending_changes_to_the_resource_being_read() {
             }}"#}
     };
     let realm = r#"{ "gantrycd:resource-identity-realm" = "new" }"#;
-    let out = r#"{ "gantrycd:resource-identity" = "null" }"#;
+    let opt_out = r#"{ "gantrycd:resource-identity" = "null" }"#;
     let declared = r#"{ "gantrycd:resource-identity" = "web" }"#;
-    // The data source will read the owner's new tags.
+    // The owner's identity changes. The data source will read the new tags and still match, unless
+    // it doesn't record tags.
     for tags in [realm, declared] {
         let found = dependencies_with("LB", &owner(tags), "aws_lb.web arn=LB");
         assert_eq!(found, [expected("Always")], "{tags}");
         let found = dependencies_with("LB untaggable", &owner(tags), "aws_lb.web arn=LB");
         assert_eq!(found, [expected("UntilApply")], "{tags}");
     }
+    // The owner opts out, or is deleted.
     assert_eq!(
-        dependencies_with("LB", &owner(out), "aws_lb.web arn=LB"),
+        dependencies_with("LB", &owner(opt_out), "aws_lb.web arn=LB"),
         [expected("UntilApply")]
     );
     assert_eq!(
@@ -495,7 +533,8 @@ fn dependency_reflects_pending_changes_to_the_resource_being_read() {
 #[test]
 fn data_source_in_state_matches_only_a_resource_with_the_same_id_and_realm() {
     let data = r#"data "aws_lb" "web" {}"#;
-    for (row, rows, count) in [
+    // Each case is what the data source read, the state of `net`, and the number of dependencies.
+    for (last_read, net_state, count) in [
         ("LB realm=live", "aws_lb.web arn=LB all-realm=live", 1),
         ("LB realm=live", "aws_lb.web arn=LB realm=live", 1),
         ("LB", "aws_lb.web arn=LB realm=live", 0),
@@ -505,10 +544,11 @@ fn data_source_in_state_matches_only_a_resource_with_the_same_id_and_realm() {
         ("LB id=web", "aws_lb.web arn=LB id=web", 1),
         ("LB id=web", "aws_lb.web arn=LB", 0),
         ("LB", "aws_lb.web arn=LB all-id=null", 0),
+        // A malformed realm matches nothing, not even itself.
         ("LB realm=no!", "aws_lb.web arn=LB realm=no!", 0),
     ] {
-        let found = dependencies_of_web(data, row, "", rows);
-        assert_eq!(found.len(), count, "{row}; {rows}: {found:?}");
+        let found = dependencies_of_web(data, last_read, "", net_state);
+        assert_eq!(found.len(), count, "{last_read}; {net_state}: {found:?}");
     }
 }
 
@@ -526,22 +566,23 @@ fn new_data_source_depends_on_an_object_without_managing_it() {
         }}
     "#};
     let snapshot = Fixture::new(&text).snapshot();
-    let [dependency] = snapshot.dependencies_of(snapshot.stacks.plan_at(1).id) else {
-        panic!("one edge")
+    let [net, web] = [0, 1].map(|at| snapshot.stacks.plan_at(at).id);
+    let [dependency] = snapshot.dependencies_of(web) else {
+        panic!("expected exactly one dependency")
     };
-    assert_eq!(
-        snapshot.dependencies_on(dependency.owner.row().unwrap()),
-        [*dependency]
+    let (owner, reader) = (
+        dependency.owner.row().unwrap(),
+        dependency.reader.row().unwrap(),
     );
-    assert_eq!(snapshot.dependencies_of(snapshot.stacks.plan_at(0).id), []);
-    let row = snapshot.row(dependency.reader.row().unwrap());
+    assert_eq!(snapshot.dependencies_on(owner), [*dependency]);
+    assert_eq!(snapshot.dependencies_of(net), []);
+
+    // The data source manages no object before or after the apply, and hasn't read one yet.
+    let row = snapshot.row(reader);
     assert!(
         row.recorded_claim().is_none() && row.lookup.is_none() && row.planned_claim().is_none()
     );
+    // It will read the load balancer, and it has a location at which to show the dependency.
     assert_eq!(&*row.planned_lookup().unwrap().id, LB);
-    assert!(
-        snapshot
-            .location(dependency.reader.row().unwrap())
-            .is_some()
-    );
+    assert!(snapshot.location(reader).is_some());
 }

@@ -1,5 +1,9 @@
 //! Tests that updating a stack incrementally after a module is edited produces the same plan as a
 //! fresh analysis.
+//!
+//! An edit is `(file, from, to)`, and replaces the first `from` in the file. In a fixture, `#-
+//! path` starts a file, and each line of a state is a resource address followed by its attributes.
+//! `id=` and `realm=` are the tags that set its identity.
 
 use std::fmt::Write as _;
 
@@ -9,9 +13,9 @@ use gantrycd_plan::{Stack, Stacks, takes_tags};
 use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
-/// A stack that calls the modules `team` (which calls `inner`) and `speaker`, but only uses the
-/// output of `speaker`. The stack `other` has objects that the edits start or stop conflicting
-/// with.
+/// A stack that calls the modules `team` (which calls `inner`) and `naming`, but only uses the
+/// output of `naming`. Its state also has some resources without a block. The stack `other` has
+/// objects that the edits start or stop conflicting with.
 const STACK: &str = indoc! {r#"
     #- stack/main.tf
     provider "aws" {
@@ -19,12 +23,12 @@ const STACK: &str = indoc! {r#"
         tags = { "gantrycd:resource-identity-realm" = "default" }
       }
     }
-    module "silent" {
+    module "team" {
       source = "../team"
-      name   = "silent"
+      name   = "team"
     }
     module "used" {
-      source = "../speaker"
+      source = "../naming"
     }
     resource "aws_sqs_queue" "root" {
       tags = { "gantrycd:resource-identity" = "root" }
@@ -39,20 +43,20 @@ const STACK: &str = indoc! {r#"
     aws_sqs_queue.root arn=arn:aws:sqs:eu-west-1:111122223333:root
     aws_sns_topic.used arn=arn:aws:sns:eu-west-1:111122223333:used
     aws_sns_topic.gone arn=arn:aws:sns:eu-west-1:111122223333:gone
-    module.silent.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
-    module.silent.aws_sqs_queue.went arn=arn:aws:sqs:eu-west-1:111122223333:went
-    module.silent.module.inner["a"].aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:a
-    module.silent.module.gone.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:b
+    module.team.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
+    module.team.aws_sqs_queue.deleted arn=arn:aws:sqs:eu-west-1:111122223333:deleted
+    module.team.module.inner["a"].aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:a
+    module.team.module.gone.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:b
     module.used.aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:t
     #- other/terraform.tfstate
     aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q
-    aws_sqs_queue.a arn=arn:aws:sqs:eu-west-1:111122223333:a realm=of-silent-a
-    aws_sqs_queue.new id=silent
-    aws_sqs_queue.by arn=arn:aws:sqs:eu-west-1:111122223333:q realm=by-silent-a
-    aws_lb.read arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/silent/1 realm=default
-    aws_lb.other arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/silent/2 realm=default
-    data.aws_sqs_queue.went arn=arn:aws:sqs:eu-west-1:111122223333:went
-    data.aws_sqs_queue.a arn=arn:aws:sqs:eu-west-1:111122223333:a realm=of-silent-a
+    aws_sqs_queue.a arn=arn:aws:sqs:eu-west-1:111122223333:a realm=of-team-a
+    aws_sqs_queue.new id=team
+    aws_sqs_queue.by arn=arn:aws:sqs:eu-west-1:111122223333:q realm=by-team-a
+    aws_lb.read arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/team/1 realm=default
+    aws_lb.other arn=arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/team/2 realm=default
+    data.aws_sqs_queue.deleted arn=arn:aws:sqs:eu-west-1:111122223333:deleted
+    data.aws_sqs_queue.a arn=arn:aws:sqs:eu-west-1:111122223333:a realm=of-team-a
     #- team/main.tf
     variable "name" {}
     locals {
@@ -83,14 +87,15 @@ const STACK: &str = indoc! {r#"
     output "realm" {
       value = var.realm
     }
-    #- speaker/main.tf
+    #- naming/main.tf
     resource "aws_sqs_queue" "q" {}
     output "name" {
       value = "used"
     }
 "#};
 
-/// Renders a stack's plan as text, so that two can be compared.
+/// Renders a stack's resources, their configuration, its providers and its realms as text, so that
+/// two plans can be compared. Only equality matters, not the format.
 fn dump(stack: &Stack) -> String {
     let mut out = String::new();
     for (at, row) in stack.rows.unpack_all().iter_enumerated() {
@@ -163,11 +168,14 @@ fn check_edit(fixture: &str, (file, from, to): (&str, &str, &str)) {
     let mut fresh = fixture.workspace();
     fresh.open_document(&path, text);
     let fresh = analyze(&mut fresh);
-    let claims = |snapshot: &Snapshot| {
-        let groups: Vec<_> = snapshot.duplicates().cloned().collect();
-        (groups, snapshot.dependencies().copied().collect::<Vec<_>>())
+    let relations = |snapshot: &Snapshot| {
+        let duplicates: Vec<_> = snapshot.duplicates().cloned().collect();
+        (
+            duplicates,
+            snapshot.dependencies().copied().collect::<Vec<_>>(),
+        )
     };
-    assert_eq!(claims(&after), claims(&fresh), "{file}: {to}");
+    assert_eq!(relations(&after), relations(&fresh), "{file}: {to}");
     let (after, fresh) = (&after.stacks, &fresh.stacks);
     let names = |stacks: &Stacks| {
         stacks
@@ -193,26 +201,34 @@ fn adding_a_provider_block_to_a_module_matches_a_fresh_analysis() {
 #[test]
 fn edit_that_only_affects_its_module_matches_a_fresh_analysis() {
     let edits = [
+        // Change the realm of the queues.
         ("team/main.tf", "of-", "by-"),
-        // Only the planned identity changes.
+        // Point a data source at another load balancer.
         ("team/main.tf", "app/${var.name}/1", "app/${var.name}/2"),
+        // Shift every block down.
         ("team/main.tf", "variable", "\n\n# moved down\nvariable"),
+        // Remove an identity tag.
         (
             "team/main.tf",
             "\"gantrycd:resource-identity\" = var.name",
             "",
         ),
+        // Remove an instance of `inner`.
         ("team/main.tf", r#""a", "b""#, "\"b\""),
+        // Rename a resource.
         ("team/main.tf", "\"q\"", "\"other\""),
+        // Remove a data source's `arn`, or change its type.
         ("team/main.tf", "arn = ", "no = "),
         ("team/main.tf", "data \"aws_sqs", "data \"aws_sns"),
+        // Introduce a syntax error.
         ("team/main.tf", "locals {", "locals {{"),
+        // Insert a `removed` block.
         (
             "team/main.tf",
             "data",
             indoc! {"
                 removed {
-                  from = aws_sqs_queue.went
+                  from = aws_sqs_queue.deleted
                 }
                 data"},
         ),
@@ -223,30 +239,35 @@ fn edit_that_only_affects_its_module_matches_a_fresh_analysis() {
 #[test]
 fn edit_that_affects_other_modules_matches_a_fresh_analysis() {
     let edits = [
+        // Change a tag or an output in the nested module.
         ("inner/main.tf", "var.realm }", "\"fixed\" }"),
         ("inner/main.tf", "value = var.realm", r#"value = "fixed""#),
+        // Disable a resource, or change the output, in the module that the root uses.
         (
-            "speaker/main.tf",
+            "naming/main.tf",
             "{}",
             indoc! {"
                 {
                   count = 0
                 }"},
         ),
-        ("speaker/main.tf", "used", "other"),
+        ("naming/main.tf", "used", "other"),
+        // Insert a `moved` block.
         (
             "team/main.tf",
             "data",
             indoc! {"
                 moved {
-                  from = aws_sqs_queue.went
+                  from = aws_sqs_queue.deleted
                   to = aws_sqs_queue.new
                 }
                 data"},
         ),
-        ("team/main.tf", "../inner", "../speaker"),
+        // Change the source or the name of a module call.
+        ("team/main.tf", "../inner", "../naming"),
         ("team/main.tf", r#"module "inner""#, r#"module "other""#),
-        ("stack/main.tf", "\"silent\"\n}", "\"other\"\n}"),
+        // Change a module argument, or the provider's default realm.
+        ("stack/main.tf", "\"team\"\n}", "\"other\"\n}"),
         ("stack/main.tf", "\"default\"", "\"another\""),
     ];
     check_edits(&edits);

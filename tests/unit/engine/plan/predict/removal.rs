@@ -1,6 +1,10 @@
 //! Tests whether the next apply keeps, replaces, destroys or forgets an existing object. To
 //! *forget* is to remove it from the state without destroying it. OpenTofu and Terraform sometimes
 //! differ.
+//!
+//! In a fixture, `#- path` starts a file, and each line of a state is a resource address followed
+//! by its attributes. `tainted` and `deposed=` mark the instance accordingly, and `skip_destroy` is
+//! how OpenTofu records `destroy = false` in the state. `.NAME=` sets an ordinary attribute.
 
 use gantrycd_plan::Action;
 use gantrycd_plan::Action::{Destroy, Forget, Keep, Replace, Unknown};
@@ -11,15 +15,15 @@ const TOFU: &str = "#- .opentofu-version\n1.12.6\n";
 const TERRAFORM: &str = "#- .terraform-version\n1.11.4\n";
 const QUEUE: &str = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
 
-/// Returns the predicted action for the first resource in the state `row`, under OpenTofu, under
-/// Terraform, and when it isn't known which of them is used.
-fn actions_by_tool(configuration: &str, row: &str) -> [Action; 3] {
+/// Returns the predicted action for the first resource in `state` as `[under OpenTofu, under
+/// Terraform, if the tool is unknown]`. The configuration can call `./m`, a module with one queue.
+fn actions_by_tool(configuration: &str, state: &str) -> [Action; 3] {
     [TOFU, TERRAFORM, ""].map(|tool| {
         let stack = formatdoc! {"
             #- main.tf
             {configuration}
             #- terraform.tfstate
-            {row}
+            {state}
         "};
         let module = "#- m/main.tf\nresource \"aws_sqs_queue\" \"q\" {}\n";
         let snapshot = Fixture::new(&[tool, &stack, module].concat()).snapshot();
@@ -27,6 +31,7 @@ fn actions_by_tool(configuration: &str, row: &str) -> [Action; 3] {
     })
 }
 
+/// Returns the block for [`QUEUE`] with this body.
 fn queue(content: &str) -> String {
     formatdoc! {r#"
         resource "aws_sqs_queue" "q" {{
@@ -34,6 +39,7 @@ fn queue(content: &str) -> String {
         }}"#}
 }
 
+/// Returns a `removed` block for [`QUEUE`] that contains `lifecycle`.
 fn removed(lifecycle: &str) -> String {
     formatdoc! {"
         removed {{
@@ -42,6 +48,8 @@ fn removed(lifecycle: &str) -> String {
         }}"}
 }
 
+/// A configuration that doesn't declare the queue.
+const NO_BLOCK: &str = "locals {}";
 const PREVENT_DESTROY: &str = "lifecycle {\n    prevent_destroy = true\n  }";
 const DESTROY_FALSE: &str = "lifecycle {\n    destroy = false\n  }";
 const DESTROY_TRUE: &str = "lifecycle {\n    destroy = true\n  }";
@@ -49,29 +57,30 @@ const DESTROY_TRUE: &str = "lifecycle {\n    destroy = true\n  }";
 #[test]
 fn tainted_resource_is_replaced_unless_its_lifecycle_protects_it() {
     let tainted = format!("{QUEUE} tainted");
-    for (configuration, row, expected) in [
+    for (configuration, state, expected) in [
         (queue(""), QUEUE, Keep),
         (queue(""), &tainted, Replace),
+        // The plan fails, so the object stays.
         (queue(PREVENT_DESTROY), &tainted, Keep),
         (queue(DESTROY_FALSE), &tainted, Forget),
         // The block no longer has `destroy = false`.
         (queue(""), &format!("{tainted} skip_destroy"), Replace),
     ] {
         assert_eq!(
-            actions_by_tool(&configuration, row),
+            actions_by_tool(&configuration, state),
             [expected; 3],
-            "{configuration}\n{row}"
+            "{configuration}\n{state}"
         );
     }
 }
 
 #[test]
-fn objects_of_removed_instances_are_destroyed_unless_protected() {
+fn instance_dropped_from_the_configuration_is_destroyed_unless_protected() {
     let keyed = r#"aws_sqs_queue.q["b"] arn=arn:aws:sqs:eu-west-1:111122223333:q"#;
     let in_module = format!("module.m.{QUEUE}");
-    for (configuration, row, expected) in [
-        ("locals {}".to_owned(), QUEUE, Destroy),
-        ("locals {}".to_owned(), &in_module, Destroy),
+    for (configuration, state, expected) in [
+        (NO_BLOCK.to_owned(), QUEUE, Destroy),
+        (NO_BLOCK.to_owned(), &in_module, Destroy),
         (
             indoc! {r#"
                 module "m" {
@@ -95,27 +104,29 @@ fn objects_of_removed_instances_are_destroyed_unless_protected() {
             QUEUE,
             Forget,
         ),
+        // A syntax error may hide the block.
         (r#"resource "aws_sqs_queue" {"#.to_owned(), QUEUE, Unknown),
     ] {
         assert_eq!(
-            actions_by_tool(&configuration, row),
+            actions_by_tool(&configuration, state),
             [expected; 3],
-            "{configuration}\n{row}"
+            "{configuration}\n{state}"
         );
     }
 }
 
+/// Terraform follows whichever block keeps the object.
 #[test]
 fn opentofu_follows_the_last_of_two_conflicting_removed_blocks() {
     let module = removed(DESTROY_TRUE).replace("aws_sqs_queue.q", "module.m");
     let resource = removed(DESTROY_FALSE).replace("aws_", "module.m.aws_");
-    let row = format!("module.m.{QUEUE}");
+    let state = format!("module.m.{QUEUE}");
     assert_eq!(
-        actions_by_tool(&format!("{module}\n{resource}"), &row),
+        actions_by_tool(&format!("{module}\n{resource}"), &state),
         [Forget; 3]
     );
     assert_eq!(
-        actions_by_tool(&format!("{resource}\n{module}"), &row),
+        actions_by_tool(&format!("{resource}\n{module}"), &state),
         [Destroy, Forget, Forget]
     );
 }
@@ -128,8 +139,9 @@ fn no_replacement_is_predicted_if_another_tfvars_file_may_override_the_name() {
             variable "name" {}
             #- a/terraform.tfvars
             name = "new""#};
-    // `more` is the content of `prod.tfvars`, which could be passed to any stack with `-var-file`,
-    // unless `gantrycd.hcl` settles the matter.
+    // The queue is called `q` in the state. `more` is the content of `prod.tfvars`, which could be
+    // passed to any stack with `-var-file`, unless `gantrycd.hcl` sets the variable or lists the
+    // stack's variable files.
     for (more, expected) in [
         ("other = 1", Replace),
         ("name = 1", Keep),
@@ -168,6 +180,7 @@ fn no_replacement_is_predicted_if_another_tfvars_file_may_override_the_name() {
 
 #[test]
 fn count_is_unknown_if_it_reads_a_tag_that_the_provider_converts_to_a_string() {
+    // The provider may store the bool `true` as `"true"`, whereas a string stays as it is.
     for (tag, expected) in [("true", Unknown), ("\"no\"", Destroy)] {
         let vpc = format!("\nresource \"aws_vpc\" \"v\" {{ tags = {{ on = {tag} }} }}");
         let configuration = queue(r#"count = aws_vpc.v.tags.on == "true" ? 1 : 0"#) + &vpc;
@@ -181,14 +194,17 @@ fn arn_in_an_unexpected_format_is_not_evidence_of_a_rename() {
         resource "aws_cloudtrail" "t" {
           name = "new"
         }"#};
+    // A trail's ARN should end in `trail/NAME`, so no name can be read from the second one.
     for (name, expected) in [("trail/old", Replace), ("cloudtrail/new", Keep)] {
-        let row = format!("aws_cloudtrail.t arn=arn:aws:cloudtrail:eu-west-1:111122223333:{name}");
-        assert_eq!(actions_by_tool(trail, &row), [expected; 3]);
+        let state =
+            format!("aws_cloudtrail.t arn=arn:aws:cloudtrail:eu-west-1:111122223333:{name}");
+        assert_eq!(actions_by_tool(trail, &state), [expected; 3]);
     }
 }
 
 #[test]
-fn skip_destroy_and_similar_arguments_in_state_forget_instead_of_destroying() {
+fn object_is_forgotten_if_a_provider_argument_disables_its_deletion() {
+    // The queue's block has been deleted, so only the attribute in the state can protect it.
     for (argument, expected) in [
         ("skip_destroy=true", Forget),
         ("skip_destroy=false", Destroy),
@@ -207,6 +223,7 @@ fn skip_destroy_and_similar_arguments_in_state_forget_instead_of_destroying() {
 
 #[test]
 fn action_is_unknown_if_an_encrypted_file_could_declare_the_resource() {
+    // `secret.tf` starts like a file that git-crypt has encrypted.
     for configuration in [queue("count = 0"), String::new()] {
         let configuration = configuration + "\n#- secret.tf\n\0GITCRYPT\0";
         assert_eq!(actions_by_tool(&configuration, QUEUE), [Unknown; 3]);
@@ -242,11 +259,13 @@ fn opentofu_moves_a_module_to_index_zero_only_if_it_has_resources_of_its_own() {
         module "m" {
           source = "../m"
         }"#};
+    // The call gained `count`, but the state has no index yet. Unless the module is implicitly
+    // moved to `[0]`, the queue in its child module is destroyed.
     let inner = format!("module.outer.module.m.{QUEUE}");
     assert_eq!(actions_by_tool(calls, &inner), [Destroy; 3]);
-    let with_own_row = format!("{inner}\nmodule.outer.data.aws_region.r");
+    let with_own_resource = format!("{inner}\nmodule.outer.data.aws_region.r");
     assert_eq!(
-        actions_by_tool(calls, &with_own_row),
+        actions_by_tool(calls, &with_own_resource),
         [Keep, Destroy, Unknown]
     );
 }
@@ -259,7 +278,7 @@ fn deposed_objects_are_destroyed_even_with_prevent_destroy() {
         (queue(PREVENT_DESTROY), Destroy),
         (queue(DESTROY_FALSE), Forget),
         (removed(DESTROY_FALSE), Forget),
-        ("locals {}".to_owned(), Destroy),
+        (NO_BLOCK.to_owned(), Destroy),
     ] {
         assert_eq!(
             actions_by_tool(&configuration, &deposed),
@@ -272,26 +291,25 @@ fn deposed_objects_are_destroyed_even_with_prevent_destroy() {
 #[test]
 fn opentofu_and_terraform_differ_on_bare_removed_blocks_and_skip_destroy() {
     let protected = format!("{QUEUE} skip_destroy");
-    for (configuration, row, expected) in [
+    for (configuration, state, expected) in [
         (removed(""), QUEUE, [Forget, Destroy, Unknown]),
         (removed(DESTROY_FALSE), QUEUE, [Forget; 3]),
         (removed(DESTROY_TRUE), QUEUE, [Destroy; 3]),
+        // A `removed` block overrides `skip_destroy`. Without one, only OpenTofu honors it.
         (removed(DESTROY_TRUE), &protected, [Destroy; 3]),
-        (
-            "locals {}".to_owned(),
-            &protected,
-            [Forget, Destroy, Unknown],
-        ),
+        (NO_BLOCK.to_owned(), &protected, [Forget, Destroy, Unknown]),
         (queue("count = 0"), &protected, [Forget, Destroy, Unknown]),
     ] {
         assert_eq!(
-            actions_by_tool(&configuration, row),
+            actions_by_tool(&configuration, state),
             expected,
-            "{configuration}\n{row}"
+            "{configuration}\n{state}"
         );
     }
 }
 
+/// The action reveals the tool: given a `removed` block without `lifecycle`, OpenTofu forgets the
+/// object and Terraform destroys it.
 #[test]
 fn opentofu_or_terraform_is_detected_from_settings_and_the_lock_file() {
     let stack = formatdoc! {"
@@ -339,16 +357,17 @@ fn opentofu_or_terraform_is_detected_from_settings_and_the_lock_file() {
 
 #[test]
 fn terraform_ignores_destroy_in_an_override_file() {
-    let block = "resource \"aws_sqs_queue\" \"q\" {\n";
-    let configuration = formatdoc! {"
-        {block}count = 0
-        }}
+    let configuration = indoc! {r#"
+        resource "aws_sqs_queue" "q" {
+          count = 0
+        }
         #- override.tf
-        {block}lifecycle {{ destroy = false }}
-        }}"};
-    let row = QUEUE.replacen(".q ", ".q[0] ", 1);
+        resource "aws_sqs_queue" "q" {
+          lifecycle { destroy = false }
+        }"#};
+    let state = QUEUE.replacen(".q ", ".q[0] ", 1);
     assert_eq!(
-        actions_by_tool(&configuration, &row),
+        actions_by_tool(configuration, &state),
         [Forget, Destroy, Unknown]
     );
 }

@@ -1,6 +1,10 @@
 //! Tests which edits force a resource to be replaced, and how a replacement cascades to the
 //! resources that refer to it. In the results, `ADDRESS: …` is a certain replacement, and `ADDRESS?
 //! …` a possible one.
+//!
+//! In a fixture, `#- path` starts a file, and each line of a state is a resource address followed
+//! by its attributes (`.NAME=…`, or `.NAME[]=…` for a list). A `^^^ severity code: text` line
+//! expects a finding above it whose message contains `text`.
 
 use gantrycd_analysis::{Analyzer, count_coverage};
 use gantrycd_identity::IdentityRegistry;
@@ -9,6 +13,7 @@ use gantrycd_plan::{Action, ResolvedRow};
 use gantrycd_support::fixture::{Fixture, check_without_data_loss};
 use indoc::{formatdoc, indoc};
 
+/// The start of the `arn` attribute in a line of state.
 const EC2: &str = "arn=arn:aws:ec2:eu-west-1:111122223333";
 
 /// Returns the state of a VPC with two subnets, and an instance in the first.
@@ -89,12 +94,14 @@ fn edit_network(old: &str, new: &str) -> Vec<String> {
     predict(&NETWORK.replacen(old, new, 1), &network_state())
 }
 
+const NONE: [&str; 0] = [];
+/// The VPC's argument in [`NETWORK`]. Changing it to [`NEW_RANGE`] replaces all four resources.
 const RANGE: &str = r#"cidr_block = "10.0.0.0/16""#;
 const NEW_RANGE: &str = r#"cidr_block = "10.9.0.0/16""#;
 
 #[test]
 fn unchanged_configuration_predicts_no_certain_or_possible_replacement() {
-    assert_eq!(predict(NETWORK, &network_state()), [""; 0]);
+    assert_eq!(predict(NETWORK, &network_state()), NONE);
 }
 
 #[test]
@@ -109,6 +116,7 @@ fn replacement_cascades_to_resources_that_use_the_id() {
             format!("aws_instance.i: {cascade} `subnet_id`"),
         ]
     );
+    // A tainted subnet is replaced too, and so is the instance in it.
     let tainted = network_state().replace(".id=subnet-0f0f0f0f", ".id=subnet-0f0f0f0f tainted");
     assert_eq!(
         predict(NETWORK, &tainted)[1],
@@ -117,7 +125,8 @@ fn replacement_cascades_to_resources_that_use_the_id() {
 }
 
 #[test]
-fn a_cascade_reaches_only_the_instance_that_an_argument_selects() {
+fn replacing_one_subnet_does_not_cascade_to_consumers_of_another() {
+    // Doubling the index only changes the range of subnet 1, and the EC2 instance is in subnet 0.
     let configuration = NETWORK
         .replace("8, count.index)", "8, count.index * 2)")
         .replace(
@@ -142,6 +151,7 @@ fn pointing_an_argument_at_another_object_forces_replacement() {
         edit_network(subnet, new),
         ["aws_instance.i: `aws_subnet.new` is new, which changes `subnet_id`"]
     );
+    // If the new subnet is imported, it may be the one that the instance is already in.
     let import = indoc! {r#"
         import {
           to = aws_subnet.new
@@ -154,8 +164,8 @@ fn pointing_an_argument_at_another_object_forces_replacement() {
 }
 
 #[test]
-fn the_lifecycle_block_can_prevent_a_replacement() {
-    for (setting, count) in [
+fn ignore_changes_and_prevent_destroy_stop_a_replacement() {
+    for (setting, replacements) in [
         ("ignore_changes = [cidr_block]", 0),
         ("ignore_changes = all", 0),
         ("prevent_destroy = true", 0),
@@ -163,7 +173,11 @@ fn the_lifecycle_block_can_prevent_a_replacement() {
         ("create_before_destroy = true", 4),
     ] {
         let edited = format!("{NEW_RANGE}\n  lifecycle {{ {setting} }}");
-        assert_eq!(edit_network(RANGE, &edited).len(), count, "{setting}");
+        assert_eq!(
+            edit_network(RANGE, &edited).len(),
+            replacements,
+            "{setting}"
+        );
     }
 }
 
@@ -178,7 +192,7 @@ fn moved_resource_is_compared_with_its_new_block() {
               from = aws_vpc.v
               to = aws_vpc.main
             }"};
-    assert_eq!(predict(&moved, &network_state()), [""; 0]);
+    assert_eq!(predict(&moved, &network_state()), NONE);
     assert_eq!(
         predict(&moved.replace(RANGE, NEW_RANGE), &network_state()).len(),
         4
@@ -187,10 +201,12 @@ fn moved_resource_is_compared_with_its_new_block() {
 
 #[test]
 fn availability_zones_in_state_are_trusted_until_the_data_source_is_edited() {
+    // The recorded zones show that subnet 1 moves to another zone.
     assert_eq!(
         edit_network("names[count.index]", "names[0]")[0],
         "aws_subnet.s[1]: `availability_zone` changes"
     );
+    // With different arguments, the data source may return other zones.
     let uncertainties = edit_network(
         r#"state = "available""#,
         r#"exclude_names = ["eu-west-1a"]"#,
@@ -203,6 +219,7 @@ fn availability_zones_in_state_are_trusted_until_the_data_source_is_edited() {
 
 #[test]
 fn unknown_value_cascades_as_a_possible_replacement() {
+    // Predicts the replacements when the VPC's range is a variable with this body.
     let with_variable = |variable: &str| {
         let configuration = NETWORK.replacen(RANGE, "cidr_block = var.range", 1);
         predict(
@@ -222,7 +239,8 @@ fn unknown_value_cascades_as_a_possible_replacement() {
         with_variable(r#"{ default = "10.9.0.0/16" }"#),
         uncertainties
     );
-    assert_eq!(with_variable(r#"{ default = "10.0.0.0/16" }"#), [""; 0]);
+    assert_eq!(with_variable(r#"{ default = "10.0.0.0/16" }"#), NONE);
+    // A value in `terraform.tfvars` is certain.
     let file = indoc! {r#"
         {}
         #- terraform.tfvars
@@ -237,6 +255,7 @@ fn new_or_transformed_data_source_result_is_a_possible_replacement() {
         edit_network("data.aws_ami.latest.id", "lower(data.aws_ami.latest.id)"),
         uncertainty
     );
+    // The data source `other` isn't in the state yet.
     assert_eq!(
         predict(
             &NETWORK.replace("latest", "other"),
@@ -251,6 +270,9 @@ fn argument_made_unknown_by_another_replacement_is_a_possible_replacement() {
     let state = network_state() + "\ndata.aws_subnet.second .id=subnet-01010101";
     let read = r#"data "aws_subnet" "second" { id = aws_subnet.s[1].id }"#;
     let (ami, subnet) = ("data.aws_ami.latest.id", "aws_subnet.s[0].id");
+    // Each case is the instance's `ami` and `subnet_id`, and which of them becomes uncertain when
+    // subnet 1 is replaced. The instance is in subnet 0, but `compact` and `try` return an unknown
+    // result if any element is unknown.
     for (ami, subnet, uncertain_argument) in [
         (ami, subnet, None),
         (ami, "concat(aws_subnet.s[*].id)[0]", None),
@@ -262,7 +284,8 @@ fn argument_made_unknown_by_another_replacement_is_a_possible_replacement() {
             .replace("data.aws_ami.latest.id", ami)
             .replace("tolist(toset(aws_subnet.s[*].id))[1]", subnet)
             + read;
-        assert_eq!(predict(&unedited, &state), [""; 0], "{ami}, {subnet}");
+        assert_eq!(predict(&unedited, &state), NONE, "{ami}, {subnet}");
+        // This only changes the range of subnet 1.
         let found = predict(
             &unedited.replace("8, count.index", "8, 5 * count.index"),
             &state,
@@ -293,6 +316,7 @@ fn replacement_is_uncertain_if_the_lock_file_has_an_unknown_major_version() {
     }
 }
 
+/// Returns a `terraform` block that constrains a provider's version.
 fn require(provider: &str, constraint: &str) -> String {
     formatdoc! {r#"
         terraform {{
@@ -308,6 +332,9 @@ fn provider_version_decides_whether_an_argument_forces_replacement() {
     let state = "aws_cognito_user_pool.p \
                  arn=arn:aws:cognito-idp:eu-west-1:111122223333:userpool/p1 .name=shop";
     for (constraint, expected) in [
+        // The provider table says that `name` forces replacement in 4.67 and 5.100, but not in
+        // 6.46. It is uncertain between the last two, and an open constraint allows the latest
+        // release.
         ("4.67.0", Some("aws_cognito_user_pool.p: `name` changes")),
         ("5.40.0", Some("aws_cognito_user_pool.p: `name` changes")),
         (
@@ -317,12 +344,16 @@ fn provider_version_decides_whether_an_argument_forces_replacement() {
         ("6.46.0", None),
         (">= 5.0", None),
     ] {
-        let predict = |name| {
+        let predict_with_name = |name| {
             let block = format!(r#"resource "aws_cognito_user_pool" "p" {{ name = "{name}" }}"#);
             predict(&(require("aws", constraint) + &block), state)
         };
-        assert_eq!(predict("store"), expected.as_slice(), "{constraint}");
-        assert!(predict("shop").is_empty(), "{constraint}");
+        assert_eq!(
+            predict_with_name("store"),
+            expected.as_slice(),
+            "{constraint}"
+        );
+        assert!(predict_with_name("shop").is_empty(), "{constraint}");
     }
 }
 
@@ -335,16 +366,18 @@ fn version_constraint_uses_the_replacement_rules_of_the_release_it_allows() {
           name = "shop"
           settings { disk_type = "PD_SSD" }
         }"#};
-    let predict = |constraint| predict(&(require("google", constraint) + block), state);
+    let predict_with = |constraint| predict(&(require("google", constraint) + block), state);
     for constraint in ["7.35.0", "~> 7.33.0", "~> 7.43.0", "~> 6"] {
         let replaced = "google_sql_database_instance.d: `settings.disk_type` changes";
-        assert_eq!(predict(constraint), [replaced], "{constraint}");
+        assert_eq!(predict_with(constraint), [replaced], "{constraint}");
     }
-    assert!(predict("7.44.0").is_empty() && predict("~> 7").is_empty());
+    assert!(predict_with("7.44.0").is_empty() && predict_with("~> 7").is_empty());
 }
 
 #[test]
 fn certificate_is_not_replaced_for_omitting_its_domain_from_alternative_names() {
+    // The state lists the domain among the alternative names, whether or not it was configured
+    // there.
     let state = "aws_acm_certificate.c .domain_name=a.test \
                  .subject_alternative_names[]=a.test,b.test,c.test";
     for (names, is_replaced) in [
@@ -372,17 +405,18 @@ fn terraform_workspace_and_tofu_workspace_are_both_evaluated() {
     for tool in ["terraform", "tofu"] {
         let block =
             format!(r#"resource "aws_ebs_volume" "e" {{ availability_zone = {tool}.workspace }}"#);
-        let predict = |zone| {
+        // The workspace is `default`, so any other zone in the state is a change.
+        let predict_from_zone = |zone| {
             predict(
                 &block,
                 &format!("aws_ebs_volume.e .availability_zone={zone}"),
             )
         };
         assert_eq!(
-            predict("other"),
+            predict_from_zone("other"),
             ["aws_ebs_volume.e: `availability_zone` changes"]
         );
-        assert!(predict("default").is_empty());
+        assert!(predict_from_zone("default").is_empty());
     }
 }
 
@@ -406,7 +440,7 @@ fn replacement_is_predicted_for_a_type_that_the_latest_provider_dropped() {
 }
 
 #[test]
-fn nested_and_dynamic_blocks_are_compared() {
+fn change_in_a_nested_or_dynamic_block_forces_replacement() {
     let state =
         format!("aws_instance.i {EC2}:instance/i-0c0c0c0c .root_block_device.encrypted=false");
     let replaced = ["aws_instance.i: `root_block_device.encrypted` changes"];
@@ -425,6 +459,7 @@ fn nested_and_dynamic_blocks_are_compared() {
             ),
             &[],
         ),
+        // Omitting `encrypted` isn't a change.
         ("root_block_device { volume_size = 50 }", &[]),
         ("", &[]),
     ] {
@@ -458,7 +493,7 @@ fn replace_triggered_by_fires_on_a_replacement_or_a_changed_input() {
             .find_map(|it| Some(it.strip_prefix("aws_ebs_volume.e")?.to_owned()))
             .unwrap_or_default()
     };
-    let cause = |first: &str| format!(": {first}, which triggers `replace_triggered_by`");
+    let cause = |change: &str| format!(": {change}, which triggers `replace_triggered_by`");
     let (same, new_input) = (
         "input = \"v1\"\ntriggers_replace = [\"a\"]",
         "input = { v = \"v2\" }\ntriggers_replace = [\"a\"]",
@@ -472,6 +507,7 @@ fn replace_triggered_by_fires_on_a_replacement_or_a_changed_input() {
         volume("terraform_data.d.output", new_input, RANGE),
         cause("`input` changes in `terraform_data.d`")
     );
+    // A new input changes the `output`, but only a replacement changes the `id`.
     assert_eq!(volume("terraform_data.d.id", new_input, RANGE), "");
     assert_eq!(
         volume("terraform_data.d.id", "triggers_replace = 2", RANGE),
@@ -534,18 +570,21 @@ fn replacing_a_database_breaks_a_data_source_matched_by_db_instance_arn() {
 }
 
 #[test]
-fn possible_replacement_is_listed_as_unchecked_only_if_another_stack_uses_it() {
+fn possible_replacement_is_listed_as_unchecked_only_for_a_shared_object() {
     let network = NETWORK.replacen(RANGE, "cidr_block = uuid()", 1);
-    let gaps = |used: &str| {
+    // The VPC's range is unknown, so everything in `a` may be replaced. Returns what is listed as
+    // not checked when an instance in `b` uses this subnet.
+    let unchecked = |subnet_id: &str| {
         let snapshot = Fixture::new(&formatdoc! {"
             #- a/main.tf
             {network}#- a/terraform.tfstate
             {}
             #- b/terraform.tfstate
-            aws_instance.j {EC2}:instance/i-0d0d0d0d .subnet_id={used}
+            aws_instance.j {EC2}:instance/i-0d0d0d0d .subnet_id={subnet_id}
         ", network_state()})
         .snapshot();
         let coverage = count_coverage(&snapshot, &Default::default(), std::time::SystemTime::now());
+        // The four resources in `a` and the one in `b` are all counted.
         assert_eq!(coverage.total(), 5);
         let gaps = coverage.gaps.iter().flat_map(|gap| {
             gap.extent
@@ -556,10 +595,11 @@ fn possible_replacement_is_listed_as_unchecked_only_if_another_stack_uses_it() {
         Vec::from_iter(gaps)
     };
     assert_eq!(
-        gaps("subnet-01010101"),
+        unchecked("subnet-01010101"),
         ["may-replace: `aws_subnet.s[1]` in stack `a`"]
     );
-    assert_eq!(gaps("subnet-02020202"), [""; 0]);
+    // This subnet doesn't belong to `a`.
+    assert_eq!(unchecked("subnet-02020202"), NONE);
 }
 
 /// Prints the predictions for each workspace in the directory `GANTRYCD_WORKSPACES`. If they have
@@ -584,6 +624,6 @@ fn print_predicted_replacements_in_real_workspaces() {
             }
         }
     }
-    println!("{compared} resources have a block and digests");
+    println!("{compared} resources were compared with their block");
     assert!(compared > 0);
 }
