@@ -1,4 +1,6 @@
-//! Tests for `gantrycd.hcl` and the editor settings, including their defaults and precedence.
+//! Tests for `gantrycd.hcl` and the editor settings, including their defaults and precedence. The
+//! `states` block controls how state is fetched, and its `tool` chooses between Terraform and
+//! OpenTofu.
 
 mod backend_config;
 mod globs;
@@ -14,7 +16,7 @@ use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 use serde_json::json;
 
-/// Parses a stack name such as `a` or `a@dev`.
+/// Parses a stack name: a directory such as `a`, optionally with an environment, as in `a@dev`.
 pub(super) fn named(full: &str) -> StackName<'_> {
     let directory = label_directory(full);
     StackName { full, directory }
@@ -43,26 +45,32 @@ fn most_specific_tool_setting_takes_precedence() {
     "#};
     let tool = |stack| states(file, &json!({})).tool(named(stack));
     assert_eq!(tool("a"), Some(Tool::Tofu));
+    // `a@prod` has no block of its own, so it uses the one for its directory.
     assert_eq!(tool("a@prod"), Some(Tool::Tofu));
     assert_eq!(tool("a@dev"), Some(Tool::Terraform));
+    // No `stack` block matches `b`, so the `states` block applies.
     assert_eq!(tool("b"), Some(Tool::Terraform));
     assert_eq!(states("", &json!({})).tool(named("a")), None);
     // A repository can't name an arbitrary program as its tool.
-    let path = indoc! {r#"
+    let arbitrary_program = indoc! {r#"
         stack "a" {
           tool = "./evil"
         }
     "#};
-    assert_eq!(states(path, &json!({})).tool(named("a")), None);
+    assert_eq!(states(arbitrary_program, &json!({})).tool(named("a")), None);
+    // The editor's setting overrides the file's `states` block.
     let editor = json!({ "states": { "tool": "tofu" } });
     assert_eq!(states(file, &editor).tool(named("b")), Some(Tool::Tofu));
 }
 
 #[test]
-fn unset_keys_have_defaults_and_the_editor_wins_over_the_file() {
-    let none = states("", &json!({}));
-    assert_eq!((none.parallelism, none.timeout().as_secs()), (4, 120));
-    assert!(!none.all_workspaces);
+fn editor_settings_override_the_file_and_the_file_overrides_defaults() {
+    let defaults = states("", &json!({}));
+    assert_eq!(
+        (defaults.parallelism, defaults.timeout().as_secs()),
+        (4, 120)
+    );
+    assert!(!defaults.all_workspaces);
     let file = indoc! {"
         states {
           parallelism = 8
@@ -70,17 +78,20 @@ fn unset_keys_have_defaults_and_the_editor_wins_over_the_file() {
           all_workspaces = true
         }
     "};
-    let set = states(file, &json!({}));
-    assert_eq!((set.parallelism, set.timeout().as_secs()), (8, 5));
-    assert!(set.all_workspaces);
+    let from_file = states(file, &json!({}));
+    assert_eq!(
+        (from_file.parallelism, from_file.timeout().as_secs()),
+        (8, 5)
+    );
+    assert!(from_file.all_workspaces);
     let editor = json!({ "states": { "parallelism": 2, "all_workspaces": false } });
-    let over = states(file, &editor);
-    assert_eq!((over.parallelism, over.timeout().as_secs()), (2, 5));
-    assert!(!over.all_workspaces);
+    let merged = states(file, &editor);
+    assert_eq!((merged.parallelism, merged.timeout().as_secs()), (2, 5));
+    assert!(!merged.all_workspaces);
 }
 
 #[test]
-fn the_timeout_is_at_most_a_year() {
+fn state_fetch_timeout_is_capped_at_one_year() {
     for seconds in [i64::MAX as u64, YEAR.as_secs() + 1] {
         let file = formatdoc! {"
             states {{
@@ -89,6 +100,7 @@ fn the_timeout_is_at_most_a_year() {
         "};
         let timeout = states(&file, &json!({})).timeout();
         assert_eq!(timeout, YEAR);
+        // The cap keeps the deadline from overflowing.
         assert!(std::time::Instant::now().checked_add(timeout).is_some());
     }
 }
@@ -101,12 +113,17 @@ fn a_repository_cannot_turn_on_automatic_refresh() {
           refresh_interval_minutes = 1
         }
     "};
-    let set = states(file, &json!({}));
-    assert!(!set.refresh_on_save && set.refresh_interval().is_none());
+    let from_file = states(file, &json!({}));
+    assert!(!from_file.refresh_on_save && from_file.refresh_interval().is_none());
+    // The user's own editor settings can turn it on.
     let editor = json!({ "states": { "refresh_on_save": true, "refresh_interval_minutes": 2 } });
-    let set = states("", &editor);
-    assert!(set.refresh_on_save);
-    assert_eq!(set.refresh_interval(), Some(Duration::from_secs(120)));
+    let from_editor = states("", &editor);
+    assert!(from_editor.refresh_on_save);
+    assert_eq!(
+        from_editor.refresh_interval(),
+        Some(Duration::from_secs(120))
+    );
+    // An interval of zero means never.
     let never = json!({ "states": { "refresh_interval_minutes": 0 } });
     assert_eq!(states("", &never).refresh_interval(), None);
 }

@@ -1,6 +1,9 @@
-//! Tests our HCL parser against Terraform and hcl-rs, and on deeply nested, corrupted and random
-//! input. Syntax trees are written in the notation of the `form` module: operators come first, as
-//! in `(+ a b)`, and `UNREADABLE` is an expression with a syntax error.
+//! Tests that our HCL parser builds the right syntax trees, accepts the same files as Terraform,
+//! and recovers from errors and deep nesting.
+//!
+//! Trees are written in the notation of the `form` module. Operators come first, as in `(+ a b)`,
+//! elements are separated by spaces, numbers are floats, and `UNREADABLE` is an expression with a
+//! syntax error.
 
 mod corpus;
 mod form;
@@ -20,26 +23,27 @@ fn file(text: &str) -> HclFile {
 }
 
 /// Returns the syntax tree of the attribute `a`, or the file's first syntax error.
-fn read(text: &str) -> Result<String, SyntaxError> {
+fn tree_of_a(text: &str) -> Result<String, SyntaxError> {
     let file = file(text);
-    if let Some(fault) = file.syntax_errors().into_iter().next() {
-        return Err(fault);
+    if let Some(error) = file.syntax_errors().into_iter().next() {
+        return Err(error);
     }
     let body = file.top_level();
     Ok(form::value(body.attribute("a").expect("an `a`")))
 }
 
-fn cases() -> PathBuf {
+fn samples_directory() -> PathBuf {
     paths::repository().join("tests/data/cases/hcl")
 }
 
+/// `verdict.tsv` lists each sample file, and whether Terraform considers it valid.
 #[test]
 fn parser_agrees_with_terraform_on_which_sample_files_are_valid() {
-    let verdicts = std::fs::read_to_string(cases().join("verdict.tsv")).unwrap();
+    let verdicts = std::fs::read_to_string(samples_directory().join("verdict.tsv")).unwrap();
     let mut count = 0;
     for line in verdicts.lines().filter(|it| !it.starts_with('#')) {
         let (name, verdict) = line.split_once('\t').unwrap();
-        let bytes = std::fs::read(cases().join(name)).unwrap();
+        let bytes = std::fs::read(samples_directory().join(name)).unwrap();
         let errors = HclFile::from_source(Source::from_bytes(&bytes).unwrap()).syntax_errors();
         assert_eq!(
             errors.is_empty(),
@@ -48,7 +52,7 @@ fn parser_agrees_with_terraform_on_which_sample_files_are_valid() {
         );
         count += 1;
     }
-    assert!(count >= 36);
+    assert!(count >= 36, "some sample files are missing");
 }
 
 /// Pairs of an expression and its syntax tree.
@@ -80,6 +84,7 @@ const TABLE: &[(&str, &str)] = &[
     ("- -1", "(- (- 1.0))"),
     ("!!a", "(! (! a))"),
     ("a -1", "(- a 1.0)"),
+    // Without the space, the hyphen is part of the name.
     ("a-1", "a-1"),
     ("a ? b : c ? d : e", "(? a b (? c d e))"),
     ("a ? b ? c : d : e", "(? a (? b c d) e)"),
@@ -87,7 +92,8 @@ const TABLE: &[(&str, &str)] = &[
     ("(a + b) * c", "(* ((+ a b)) c)"),
     ("(a\n+\nb\n? c\n: d)", "((? (+ a b) c d))"),
     ("a /* x */ + /* y\n */ b # z", "(+ a b)"),
-    // References. `(* a _.b)` is a splat over `a`, in which `_` is each element.
+    // References. `(* a _.b)` is a splat over `a`, in which `_` is each element. `[*]` applies all
+    // following steps to each element, whereas the legacy `.*` stops at the first `[`.
     (r#"a.b.c[0].d["e"]"#, r#"a.b.c[0.0].d["e"]"#),
     ("a . b [ 0 ]", "a.b[0.0]"),
     ("a.0.b", "a[0.0].b"),
@@ -170,7 +176,8 @@ const TABLE: &[(&str, &str)] = &[
         "[for a in [for c in d : c] : a]",
         "(for a in (for c in d : c) : a)",
     ),
-    // Quoted strings.
+    // Quoted strings. A template lists its parts between an outer pair of quotes, so `"a${b}"`
+    // becomes `""a" ${b}"`. An `if` directive becomes `%{if CONDITION {THEN} {ELSE}}`.
     ("\"\"", "\"\""),
     (r#""\n\r\t\"\\""#, r#""\n\r\t\"\\""#),
     (r#""\u00e9\U0001F600""#, "\"é😀\""),
@@ -184,6 +191,7 @@ const TABLE: &[(&str, &str)] = &[
     (r#""${ "${ "a" }" }""#, r#""${"${"a"}"}""#),
     ("\"${\n a\n +\n b\n}\"", "\"${(+ a b)}\""),
     ("\"${{ a = 1 }.a}\"", "\"${{a=1.0}.a}\""),
+    // `~` strips the adjacent whitespace.
     ("\"a ${~ b ~} c\"", r#"""a" ${b} "c"""#),
     ("\"a ${~ b ~}\\n\\t c\"", r#"""a" ${b} "c"""#),
     ("\"a\\n${~ b}\"", r#"""a" ${b}""#),
@@ -213,6 +221,7 @@ const TABLE: &[(&str, &str)] = &[
     ("<<E\nE x\nEE\n$E\nE", "\"E x\\nEE\\n$E\\n\""),
     ("<<E\n100%\n$\n$$\nE", "\"100%\\n$\\n$$\\n\""),
     ("<<E\r\na\r\nE\r", "\"a\\r\\n\""),
+    // `<<-` removes the indentation that all lines share.
     ("<<-E\n  a\n   b\n\n  c\n  E", "\"a\\n b\\n\\nc\\n\""),
     ("<<-E\n  a\n \n   b\nE", "\"a\\n \\n b\\n\""),
     ("<<-E\n\ta\n\t b\nE", "\"a\\n b\\n\""),
@@ -244,15 +253,16 @@ const TABLE: &[(&str, &str)] = &[
 
 #[test]
 fn every_rule_of_the_grammar_is_parsed() {
-    for (text, form) in TABLE {
-        let read = read(&format!("a = {text}\n"));
-        assert_eq!(read.as_deref(), Ok(*form), "{text}");
+    for (text, expected) in TABLE {
+        let tree = tree_of_a(&format!("a = {text}\n"));
+        assert_eq!(tree.as_deref(), Ok(*expected), "{text}");
     }
 }
 
 /// Deep trees could overflow the stack when they are parsed, walked or dropped.
 #[test]
 fn deeply_nested_text_does_not_overflow_the_stack() {
+    // Returns `1` inside `count` pairs of `opener` and `closer`.
     let deep = |opener: &str, closer: &str, count: usize| {
         format!("{}1{}", opener.repeat(count), closer.repeat(count))
     };
@@ -282,7 +292,10 @@ fn deeply_nested_text_does_not_overflow_the_stack() {
         format!("a::{}f()", "a::".repeat(100_000)),
     ];
     for text in &texts {
+        // The start of the expression identifies it in failure messages.
         let start = &text[..text.len().min(20)];
+        // Parse it at the top level, in a block, and cut in half. Each time, parsing and cloning
+        // must take little CPU time, and dropping must not crash.
         for whole in [
             format!("a = {text}\nb = 1\n"),
             formatdoc! {"
@@ -307,6 +320,7 @@ fn deeply_nested_text_does_not_overflow_the_stack() {
             assert!(took.as_secs() < 5, "{start}: {took:?}");
             drop(bodies);
         }
+        // The attribute after the deep one must still be parsed.
         let whole = formatdoc! {"
             x {{
               a = {text}
@@ -338,6 +352,7 @@ fn body_of(text: &str) -> (String, usize) {
     let form = form::body(&file.parse_body(id));
     let mut without_spans = String::new();
     for line in form.lines() {
+        // `form` writes each name as `NAME@SPAN`.
         match line.split_once('@') {
             Some((name, rest)) => {
                 let rest = rest.split_once(' ').unwrap_or_default().1;
@@ -352,7 +367,8 @@ fn body_of(text: &str) -> (String, usize) {
 /// Each case is a block body with a mistake, and the tree that the parser recovers from it.
 #[test]
 fn a_syntax_error_affects_only_its_own_expression() {
-    for (text, form) in [
+    for (text, expected) in [
+        // The value is missing or broken, but `b` on the next line is unaffected.
         ("a =\n b = 1\n", "a = UNREADABLE\nb = 1.0\n"),
         ("a = x.\n b = 1\n", "a = UNREADABLE\nb = 1.0\n"),
         ("a = 1 2\n b = 1\n", "a = UNREADABLE\nb = 1.0\n"),
@@ -362,6 +378,7 @@ fn a_syntax_error_affects_only_its_own_expression() {
             "a = \"${x y} z\"\n b = 1\n",
             "a = \"${UNREADABLE} \" z\"\"\nb = 1.0\n",
         ),
+        // In a collection or call, the other elements are kept.
         (
             "a = [1, 2 3, 4]\n b = 1\n",
             "a = [1.0 UNREADABLE 4.0]\nb = 1.0\n",
@@ -379,6 +396,7 @@ fn a_syntax_error_affects_only_its_own_expression() {
             "a = {\n  x = 1\n  y =\n  z = 2 3\n  v\n  w = 4\n }\n b = 1\n",
             "a = {x=1.0 y=UNREADABLE z=UNREADABLE v=UNREADABLE w=4.0}\nb = 1.0\n",
         ),
+        // If a bracket is never closed, the indentation shows where it should have been.
         (
             "a = {\n  x = 1\n b = 1\n",
             "a = {x=1.0 UNREADABLE=UNREADABLE}\nb = 1.0\n",
@@ -389,14 +407,17 @@ fn a_syntax_error_affects_only_its_own_expression() {
         ),
         ("a = (1\n b = 1\n", "a = (UNREADABLE)\nb = 1.0\n"),
         ("a {\n  x = 1\n b = 1\n", "b = 1.0\na {\nx = 1.0\n}\n"),
+        // A line that is neither an attribute nor a block is dropped.
         ("a \"x\" =\n b = 1\n", "b = 1.0\n"),
         ("] = 2\n b = 1\n", "b = 1.0\n"),
+        // The heredoc has no end marker.
         ("a = <<X\n foo\n b = 1\n", "a = UNREADABLE\nb = 1.0\n"),
+        // Two attributes on one line, or with one name, are an error, but both are kept.
         ("a = 1 b = 1\n", "a = 1.0\nb = 1.0\n"),
         ("a = 1\n a = 2\n", "a = 1.0\na = 2.0\n"),
     ] {
-        let (read, errors) = body_of(&format!("x \"y\" {{\n {text}}}\n"));
-        assert_eq!(read, form, "{text}");
+        let (tree, errors) = body_of(&format!("x \"y\" {{\n {text}}}\n"));
+        assert_eq!(tree, expected, "{text}");
         assert!(errors > 0, "{text}");
     }
 }

@@ -1,5 +1,6 @@
-//! Tests for building a web link to a line in another repository. `fill` takes a URL template, a
-//! commit, a file path and a line number.
+//! Tests for building a web link to a line in another repository. `fill(template, commit, path,
+//! line)` replaces the placeholders `{commit}`, `{relative}` (the file's path) and `{line}` in a
+//! URL template.
 
 use gantrycd_inputs::published::links::{default_template, fill};
 
@@ -22,11 +23,15 @@ fn github_gitlab_and_bitbucket_have_default_link_templates() {
 #[test]
 fn templates_that_are_not_plain_web_urls_are_rejected() {
     for template in [
+        // Schemes other than HTTP and HTTPS.
         "javascript:alert(1)",
         "file:///{relative}",
+        // A file path that looks like a URL can't supply the scheme.
         "{relative}",
+        // Characters that would break out of a Markdown link or an HTML attribute.
         "https://a.example/) [x](command:y",
         "https://a.example/\"onclick=",
+        // A placeholder that doesn't exist.
         "https://a.example/{unknown}",
     ] {
         assert_eq!(fill(template, "c0", "https://a", 1), None, "{template}");

@@ -1,10 +1,15 @@
-//! Tests for the `backend_config` setting in `gantrycd.hcl`, which supplies the backend arguments
-//! that would otherwise be passed to `init -backend-config`. Its values can contain placeholders
-//! such as `{directory}` and `{environment}`.
+//! Tests for the `backend_config` setting in `gantrycd.hcl`, which supplies the arguments that a
+//! pipeline passes to `terraform init -backend-config`. In its values, `{directory}` is the stack's
+//! path, `{directory:2..}` is that path from its second segment on, `{directory:-1}` is its last
+//! segment, and `{environment}` is the part after `@` in a stack name such as `live/a@dev`.
+//!
+//! In a fixture, `#- path` starts a file, and `^^^ code: text` expects a finding on the line above
+//! whose message contains `text`.
 
 use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 
+/// A root module whose backend block leaves the bucket and key open.
 const PARTIAL: &str = indoc! {r#"
     terraform {
       backend "s3" {}
@@ -12,9 +17,9 @@ const PARTIAL: &str = indoc! {r#"
     resource "aws_vpc" "v" {}
 "#};
 
-/// Returns `STACK STATE_ADDRESS` for each stack, with `?` for an unknown address. The workspace has
-/// two stacks with an empty S3 backend, `live/a` and `live/b`. `settings` is the content of
-/// `gantrycd.hcl`, and may be followed by more fixture files.
+/// Returns each stack's name and the address of its state, such as `live/a s3:BUCKET/KEY`, with `?`
+/// for an unknown address. The workspace has two [`PARTIAL`] stacks, `live/a` and `live/b`.
+/// `settings` is the content of `gantrycd.hcl`, and may be followed by more fixture files.
 fn addresses(settings: &str) -> Vec<String> {
     let files = formatdoc! {"
         #- live/a/main.tf
@@ -29,6 +34,8 @@ fn addresses(settings: &str) -> Vec<String> {
     stacks.collect()
 }
 
+/// Although `**` matches every directory, it neither turns `modules/unused` into a stack nor
+/// changes the `local` backend.
 #[test]
 fn glob_block_configures_every_partial_backend() {
     let settings = indoc! {r#"
@@ -52,6 +59,8 @@ fn glob_block_configures_every_partial_backend() {
     );
 }
 
+/// `live/a` takes its key from its own block and its bucket from the glob. The last block matches
+/// `live/b`, but sets no `backend_config`, so it doesn't hide the glob's.
 #[test]
 fn matching_stack_blocks_are_merged_and_an_exact_label_takes_precedence() {
     let settings = indoc! {r#"
@@ -63,12 +72,15 @@ fn matching_stack_blocks_are_merged_and_an_exact_label_takes_precedence() {
         addresses(settings),
         ["live/a s3:st/old", "live/b s3:st/live/b"]
     );
+    // `null` removes the key that the glob would supply.
     let removed = settings.replace("\"old\"", "null");
     assert_eq!(addresses(&removed)[0], "live/a ?");
 }
 
+/// `live/b` clears the list of environments, but keeps `prod`, because the `live/*@prod` block
+/// declares that one too.
 #[test]
-fn each_environment_is_a_stack() {
+fn each_backend_environment_becomes_its_own_stack() {
     let settings = indoc! {r#"
         stack "live/*" {
           backend_environments = ["dev", "prod"]
@@ -100,6 +112,7 @@ fn backend_config_overrides_backend_files() {
 
 #[test]
 fn a_placeholder_without_a_value_leaves_the_address_unknown() {
+    // These stacks have no environment, and their paths only have two segments.
     for key in ["{environment}", "{directory:3}"] {
         let settings =
             format!(r#"stack "live/*" {{ backend_config = {{ bucket = "st", key = "{key}" }} }}"#);
@@ -129,16 +142,19 @@ fn invalid_arguments_and_secrets_are_reported_and_ignored() {
         }
         #- main.tf
     "#});
+    // One secret, here `token`, makes us ignore the valid arguments as well.
     let settings =
         r#"stack "live/*" { backend_config = { bucket = "st", key = "x", token = "t" } }"#;
     assert_eq!(addresses(settings), ["live/a ?", "live/b ?"]);
 }
 
-/// Returns a fixture with two stacks whose state key is the template `key`, where `prod/net` reads
-/// an output of `dev/net`. `marks` holds the `^^^` lines to put under the backend blocks and under
-/// the output reference.
-fn two_stacks(key: &str, marks: [&str; 2]) -> String {
-    let [backend, output] = marks;
+/// Returns a fixture with two stacks whose state key is the template `key`. `prod/net` reads the
+/// output `vpc` of `dev/net`, which doesn't declare it. The workflow passes the key on the command
+/// line, so only the setting shows where each state is.
+///
+/// `backend_mark` is the `^^^` line to put under both backend blocks, and `output_mark` the one to
+/// put under the output reference.
+fn two_stacks(key: &str, backend_mark: &str, output_mark: &str) -> String {
     formatdoc! {r#"
         #- gantrycd.hcl
         stack "*/*" {{ backend_config = {{ bucket = "st", key = "{key}" }} }}
@@ -147,13 +163,13 @@ fn two_stacks(key: &str, marks: [&str; 2]) -> String {
         #- dev/net/main.tf
         terraform {{
           backend "s3" {{}}
-        {backend}
+        {backend_mark}
         }}
         resource "aws_vpc" "v" {{}}
         #- prod/net/main.tf
         terraform {{
           backend "s3" {{}}
-        {backend}
+        {backend_mark}
         }}
         data "terraform_remote_state" "dev" {{
           backend = "s3"
@@ -161,18 +177,19 @@ fn two_stacks(key: &str, marks: [&str; 2]) -> String {
         }}
         resource "aws_subnet" "s" {{
           vpc_id = data.terraform_remote_state.dev.outputs.vpc
-        {output}
+        {output_mark}
         }}
     "#}
 }
 
 #[test]
 fn missing_output_and_shared_state_checks_use_backend_config() {
-    // The mark is indented to sit under the output name `vpc`.
-    let output = format!("{:51}^^^ missing-output", "");
-    check(&two_stacks("{directory}", ["", &output]));
+    // With this key, the remote state resolves to `dev/net`, so its missing output is noticed.
+    let column = "  vpc_id = data.terraform_remote_state.dev.outputs.".len();
+    let output = format!("{:column$}^^^ missing-output", "");
+    check(&two_stacks("{directory}", "", &output));
     // `{directory:-1}` is `net` for both stacks, so they use the same state.
     let shared = "  ^^^^^^^^^^^^ shared-state: part of the backend configuration comes from \
         `backend_config` in gantrycd.hcl";
-    check(&two_stacks("{directory:-1}", [shared, ""]));
+    check(&two_stacks("{directory:-1}", shared, ""));
 }

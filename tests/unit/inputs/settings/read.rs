@@ -1,5 +1,8 @@
 //! Tests for parsing `gantrycd.hcl` and the editor's JSON settings. A mistake should be reported
 //! without affecting the remaining settings.
+//!
+//! In a fixture, `#- path` starts a file. The keys under `checks`, such as `syntax` and
+//! `lonely-realm`, are the names of our checks.
 
 use gantrycd_checks::read_editor_settings;
 use gantrycd_inputs::settings::{Settings, SeveritySetting, Tool, keys};
@@ -13,7 +16,7 @@ use super::named;
 fn a_syntax_error_disables_only_its_own_block() {
     // Sets `parallelism` to `value`, checks that the other blocks still apply, and returns the
     // timeout, which is set in the same block.
-    let read = |value: &str| {
+    let timeout_with = |value: &str| {
         let text = formatdoc! {r#"
             #- gantrycd.hcl
             # é
@@ -39,8 +42,14 @@ fn a_syntax_error_disables_only_its_own_block() {
         );
         settings.states.timeout().as_secs()
     };
-    assert_eq!(read("8"), 5);
-    assert_eq!(read("\"é\""), 5, "a wrong value disables nothing else");
+    assert_eq!(timeout_with("8"), 5);
+    assert_eq!(
+        timeout_with("\"é\""),
+        5,
+        "a type error keeps the rest of the block"
+    );
+    // A syntax error discards the whole `states` block, so the timeout falls back to its default.
+    let default_timeout = keys::TIMEOUT_SECONDS;
     for broken in [
         "",
         ")",
@@ -50,10 +59,12 @@ fn a_syntax_error_disables_only_its_own_block() {
         "{",
         "${",
         "= 1",
+        // Nesting beyond the parser's limit.
         &format!("{}1{}", "[for x in ".repeat(10_000), ": x]".repeat(10_000)),
+        // An argument that is set twice.
         "8\n  timeout_seconds = 9",
     ] {
-        assert_eq!(read(broken), keys::TIMEOUT_SECONDS, "{broken}");
+        assert_eq!(timeout_with(broken), default_timeout, "{broken}");
     }
 }
 
@@ -97,6 +108,8 @@ fn escapes_in_labels_and_strings_are_decoded() {
     let settings = snapshot.settings();
     assert_eq!(settings.environment("a")["A"], "${b} é\n");
     assert_eq!(settings.states.tool(named("a[é")), Some(Tool::Tofu));
+    // A setting's location is looked up by its decoded key. The label is a glob, in which `\[` is a
+    // literal bracket.
     assert!(settings.location("environment.A").is_some());
     assert!(settings.location("stack.a\\[é.tool").is_some());
 }
@@ -111,23 +124,26 @@ fn empty_array_is_accepted_as_an_empty_object() {
         json!({ "checks": { "lonely-realm": { "exclude": [] } } }),
     ] {
         let (_, messages) = read_editor_settings(&json);
-        assert_eq!(messages, [""; 0], "{json}");
+        assert_eq!(messages, Vec::<String>::new(), "{json}");
     }
 }
 
 #[test]
 fn code_lenses_and_inlay_hints_can_be_turned_on_and_off() {
+    // Returns whether code lenses and inlay hints are shown, and any error messages.
     let shown = |json: Json| {
         let (settings, messages) = read_editor_settings(&json);
         let shown = (settings.shows_code_lenses(), settings.shows_inlay_hints());
         (shown, messages.concat())
     };
-    let fine = |code_lens, inlay_hints| ((code_lens, inlay_hints), String::new());
-    assert_eq!(shown(json!({})), fine(true, false));
-    let other = json!({ "codeLens": { "enable": false }, "inlayHints": { "enable": true } });
-    assert_eq!(shown(other), fine(false, true));
+    let without_errors = |code_lens, inlay_hints| ((code_lens, inlay_hints), String::new());
+    // By default, code lenses are on and inlay hints are off.
+    assert_eq!(shown(json!({})), without_errors(true, false));
+    let flipped = json!({ "codeLens": { "enable": false }, "inlayHints": { "enable": true } });
+    assert_eq!(shown(flipped), without_errors(false, true));
     let unset = json!({ "codeLens": { "enable": null }, "inlayHints": {} });
-    assert_eq!(shown(unset), fine(true, false));
+    assert_eq!(shown(unset), without_errors(true, false));
+    // An invalid setting is reported and leaves the defaults in place.
     for (json, message) in [
         (
             json!({ "codeLens": { "enable": "off" } }),
@@ -185,6 +201,7 @@ fn mistakes_in_editor_settings_are_reported_and_the_rest_applies() {
          `[\"a\"]`. It is ignored.",
     ];
     assert_eq!(messages.join("\n"), expected.join("\n"));
+    // The valid settings apply, and the invalid `parallelism` keeps its default.
     assert_eq!(settings.states.max_age_days, Some(7));
     assert_eq!(settings.states.parallelism, keys::PARALLELISM);
     let severity = settings.check("malformed-realm").unwrap().severity;
@@ -192,6 +209,7 @@ fn mistakes_in_editor_settings_are_reported_and_the_rest_applies() {
     let exclude = settings.check("untaggable-type").unwrap().exclude.as_ref();
     assert_eq!(exclude.unwrap().texts, ["a/**"]);
 
+    // The settings as a whole, and `checks`, must be objects.
     for json in [json!(7), json!([1]), json!("off")] {
         let (_, messages) = read_editor_settings(&json);
         let message = format!("The settings must be an object, not `{json}`.");

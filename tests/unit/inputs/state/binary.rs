@@ -1,5 +1,6 @@
 //! Tests for the compact binary encoding in which parsed state is kept in memory and in the on-disk
-//! cache.
+//! cache. Its input is either a Terraform state (`"version": 4`) or a *cached state* (`"version":
+//! 1`), the JSON summary that `gantrycd-ls refresh` writes instead.
 
 use gantrycd_inputs::state::binary::{decode, encode};
 use gantrycd_inputs::state::read;
@@ -29,28 +30,33 @@ const STATE: &str = indoc! {r#"
 
 #[test]
 fn decoding_restores_the_state() {
-    let inventory = indoc! {r#"
+    let cached_state = indoc! {r#"
         {"version": 1, "name": "a", "cached_at": 7, "facts": ["ids"], "resources": [
             {"address": "aws_vpc.a", "attributes": {"arn": "arn:a"}},
             {"address": "aws_vpc.b", "attributes": {}, "no_identity": {"reason": "opted-out-by-comment"}}]}"#};
-    for text in [STATE, inventory] {
+    for text in [STATE, cached_state] {
         let state = read(text.as_bytes()).unwrap();
+        // States are compared by their debug output.
         let (bytes, expected) = (encode(&state).unwrap(), format!("{state:?}"));
         assert_eq!(format!("{:?}", decode(&bytes).unwrap()), expected);
     }
 }
 
+/// Other tools may write entries that only state a resource's identity. These can be read, but the
+/// encoding has no place for that identity.
 #[test]
 fn cached_state_with_identities_but_no_attributes_cannot_be_encoded() {
     let text =
         r#"{"version": 1, "resources": [{"address": "aws_vpc.a", "cloud_identity_id": "x"}]}"#;
-    let inventory = read(text.as_bytes()).unwrap();
-    assert_eq!((inventory.rows.len(), encode(&inventory)), (1, None));
+    let cached_state = read(text.as_bytes()).unwrap();
+    assert_eq!(cached_state.rows.len(), 1);
+    assert_eq!(encode(&cached_state), None);
 }
 
 #[test]
 fn damaged_bytes_do_not_panic() {
     let bytes = encode(&read(STATE.as_bytes()).unwrap()).unwrap();
+    // At each position, cut the encoding off, and then overwrite the byte with boundary values.
     for at in 0..bytes.len() {
         _ = decode(&bytes[..at]);
         for byte in [0, 1, 7, 0x7f, 0x80, 0xff] {

@@ -1,6 +1,11 @@
-//! Tests for reading state files, `show -json` output, plans and our own cached state (called an
-//! inventory in the code), and for handling unsupported or corrupt files. A row is one resource
-//! instance in the state.
+//! Tests for reading the four formats that can hold a stack's state, and for handling unsupported
+//! or corrupt files. The formats are Terraform's state file (version 4), `terraform show -json`
+//! output for a state and for a plan, and our own cached state (version 1, `Inventory` in the
+//! code).
+//!
+//! Each is read into *rows*, one for each resource instance. Of the tags, a row only keeps two: the
+//! identity tag, which overrides an object's ID, and the realm tag, which tells apart objects with
+//! equal IDs. The tests check well-formed input first, then redaction, and then damaged input.
 
 use std::io::{self, Cursor, Read};
 use std::sync::Arc;
@@ -17,14 +22,16 @@ use serde_json::{Value, json};
 const AWS: &str = "registry.terraform.io/hashicorp/aws";
 
 /// Reads a file from `tests/data/cases`.
-fn case(path: &str) -> Vec<u8> {
+fn case_file(path: &str) -> Vec<u8> {
     let path = paths::repository().join("tests/data/cases").join(path);
     std::fs::read(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
 }
 
-/// Describes a row as its address and provider, followed by `name=value` for each field that is
-/// set. `tags` and `tags_all` show the identity tag and then the realm tag.
-fn line(record: &RecordedRow) -> String {
+/// Describes a row as its address and provider (which may be empty), followed by `name=value` for
+/// each field that is set. `tags` and `tags_all` show the identity tag and then the realm tag.
+/// `complete=yes` means that the provider wrote out all attributes, even unset ones. `verdict` is
+/// the identity that a cached state records.
+fn describe_row(record: &RecordedRow) -> String {
     let row = &record.row;
     let mut line = format!("{} {}", row.address, row.provider);
     let attributes = &row.attributes;
@@ -43,7 +50,7 @@ fn line(record: &RecordedRow) -> String {
         ("tags_all", tags(&attributes.tags_all)),
         ("complete", attributes.is_complete.then(|| "yes".to_owned())),
         (
-            "decided",
+            "verdict",
             record
                 .inventory_verdict
                 .as_ref()
@@ -57,8 +64,8 @@ fn line(record: &RecordedRow) -> String {
     line
 }
 
-fn lines(state: &State) -> Vec<String> {
-    state.rows.unpack_all().iter().map(line).collect()
+fn describe_rows(state: &State) -> Vec<String> {
+    state.rows.unpack_all().iter().map(describe_row).collect()
 }
 
 #[track_caller]
@@ -143,6 +150,9 @@ fn full_v4() -> Value {
     })
 }
 
+/// Returns `show -json` output for a state with nested modules and a deposed instance. Every
+/// identity tag is sensitive. `address` is deliberately wrong, since we build it from the other
+/// fields.
 fn full_show() -> Value {
     let row = |name: &str, index: Value| {
         json!({
@@ -173,6 +183,8 @@ fn full_show() -> Value {
     })
 }
 
+/// Returns a plan whose prior state is [`full_show`]. Its planned resources must not be read as
+/// state.
 fn full_plan() -> Value {
     let planned = show(json!({"mode": "managed", "type": "a_b", "name": "planned"}));
     json!({
@@ -182,8 +194,10 @@ fn full_plan() -> Value {
     })
 }
 
+/// Returns a cached state that records identities instead of attributes: a bucket with an identity,
+/// a queue without one, and a data source with the identity of the object that it looks up.
 fn full_inventory() -> Value {
-    let none = json!({"reason": "unanchored-arn", "detail": "it names no resource"});
+    let no_identity = json!({"reason": "unanchored-arn", "detail": "it names no resource"});
     json!({
         "version": 1, "name": "live/net@blue", "directory": "live/net", "workspace": "blue",
         "state": {"path": "a.tfstate", "format": "state-v4", "serial": 9, "lineage": "xyz"},
@@ -197,7 +211,7 @@ fn full_inventory() -> Value {
             {
                 "address": "aws_sqs_queue.q", "mode": "managed", "type": "aws_sqs_queue",
                 "provider": AWS, "cloud_identity_id": null, "cloud_identity_realm": null,
-                "no_identity": none, "looks_up": null, "deposed": null,
+                "no_identity": no_identity, "looks_up": null, "deposed": null,
             },
             {
                 "address": "data.aws_vpc.v", "mode": "data", "type": "aws_vpc", "provider": AWS,
@@ -265,7 +279,7 @@ fn sample_files_yield_the_expected_format_and_row_count_or_error() {
         ("v4-legacy-provider.tfstate", "state-v4, 4 rows"),
     ];
     for (file, verdict) in expected {
-        let found = match read(&case(&format!("formats/{file}"))) {
+        let found = match read(&case_file(&format!("formats/{file}"))) {
             Ok(state) => format!("{}, {} rows", state.format.as_str(), state.rows.len()),
             Err(ReadError::FileFault(problem)) => problem.to_string(),
             Err(ReadError::Empty) => "empty".to_owned(),
@@ -274,22 +288,24 @@ fn sample_files_yield_the_expected_format_and_row_count_or_error() {
     }
 }
 
+/// Terraform 1.11 wrote all three files for the same state.
 #[test]
 fn state_file_show_json_and_plan_contain_the_same_resource_instances() {
     let [state, show, plan] = ["terraform.tfstate", "show.json", "plan.json"]
-        .map(|file| read(&case(&format!("formats/terraform-1.11/{file}"))).unwrap());
+        .map(|file| read(&case_file(&format!("formats/terraform-1.11/{file}"))).unwrap());
     assert_eq!((state.serial, show.serial), (Some(20), None));
     assert_eq!(
         state.lineage.as_deref(),
         Some("1ae6e42e-af79-9483-7dd5-8e07e648a511")
     );
     let sorted = |state: &State| {
-        let mut lines = lines(state);
+        let mut lines = describe_rows(state);
         lines.sort();
         lines
     };
     assert_eq!(sorted(&state), sorted(&show));
     assert_eq!(sorted(&state), sorted(&plan));
+    // Spot-check instance keys, modules, and deposed and tainted instances.
     let terraform = "terraform.io/builtin/terraform";
     for expected in [
         format!("terraform_data.cnt[2] {terraform} complete=yes"),
@@ -301,12 +317,12 @@ fn state_file_show_json_and_plan_contain_the_same_resource_instances() {
         format!("terraform_data.taint {terraform}"),
         format!(r#"module.m["us-east-1"].terraform_data.in[1] {terraform} complete=yes"#),
     ] {
-        assert!(lines(&state).contains(&expected), "{expected}");
+        assert!(describe_rows(&state).contains(&expected), "{expected}");
     }
 }
 
 #[test]
-fn a_state_is_read_completely() {
+fn state_file_yields_its_serial_lineage_and_resource_instances() {
     let read = state(&full_v4());
     assert_eq!(read.format, StateFormat::StateV4);
     assert_eq!(
@@ -314,7 +330,7 @@ fn a_state_is_read_completely() {
         (Some(7), Some("abc"))
     );
     assert_eq!(
-        lines(&read),
+        describe_rows(&read),
         [
             r#"module.net["a.b"].module.sub[0].aws_s3_bucket.b["b.c\"d"] registry.terraform.io/hashicorp/aws arn=arn:aws:s3:::one tags=Some("declared") Some("alice") tags_all=Some("declared") Some("(sensitive value)") complete=yes"#,
             r#"module.net["a.b"].module.sub[0].aws_s3_bucket.b["été/ü"] registry.opentofu.org/hashicorp/aws deposed=745ba0c6 arn=arn:aws:s3:::two"#,
@@ -324,7 +340,7 @@ fn a_state_is_read_completely() {
 }
 
 #[test]
-fn show_json_output_is_read_completely() {
+fn show_json_yields_the_resource_instances_of_every_nested_module() {
     let hidden = r#"tags=Some("(sensitive value)") None complete=yes"#;
     let expected = [
         format!("aws_sqs_queue.a {AWS} arn=arn:a {hidden}"),
@@ -339,12 +355,12 @@ fn show_json_output_is_read_completely() {
     ] {
         let read = state(&json);
         assert_eq!(read.format, format);
-        assert_eq!(lines(&read), expected);
+        assert_eq!(describe_rows(&read), expected);
     }
 }
 
 #[test]
-fn a_cached_state_is_read_completely() {
+fn cached_state_yields_its_name_and_recorded_identities() {
     let read = state(&full_inventory());
     assert_eq!(read.format, StateFormat::Inventory);
     assert_eq!(
@@ -373,26 +389,27 @@ fn a_cached_state_is_read_completely() {
     assert_eq!(identity.realm.as_ref().unwrap().as_str(), "alice");
     assert_eq!(identity.origin, IdOrigin::Inventory);
 
-    let decided = queue.inventory_verdict.as_ref().unwrap();
+    let verdict = queue.inventory_verdict.as_ref().unwrap();
     assert_eq!(
-        decided.identity.as_ref().unwrap_err(),
+        verdict.identity.as_ref().unwrap_err(),
         &NoIdentity::UnanchoredArn("it names no resource".into())
     );
-    assert!(decided.looks_up.is_none());
+    assert!(verdict.looks_up.is_none());
 
-    let decided = vpc.inventory_verdict.as_ref().unwrap();
+    let verdict = vpc.inventory_verdict.as_ref().unwrap();
     assert_eq!(
-        decided.identity.as_ref().unwrap_err(),
+        verdict.identity.as_ref().unwrap_err(),
         &NoIdentity::DataSource
     );
-    let looks_up = decided.looks_up.as_ref().unwrap();
+    let looks_up = verdict.looks_up.as_ref().unwrap();
     assert_eq!((&*looks_up.id, looks_up.realm.is_none()), ("arn:v", true));
 }
 
 #[test]
 fn invalid_entries_of_a_cached_state_are_skipped() {
-    // Changes some fields of a valid entry, and returns 1 if it is still read or 0 if it's skipped.
-    let entry = |changes: &[(&str, Value)]| {
+    // Changes some fields of the bucket's entry, which has an ID and a realm, and returns the
+    // number of rows that are read. The entries `7` and `null` are always skipped.
+    let rows_read = |changes: &[(&str, Value)]| {
         let mut entry = full_inventory()["resources"][0].take();
         for (key, value) in changes {
             entry[*key] = value.clone();
@@ -400,59 +417,58 @@ fn invalid_entries_of_a_cached_state_are_skipped() {
         let inventory = json!({"version": 1, "resources": [7, null, entry]});
         state(&inventory).rows.len()
     };
-    let id = "cloud_identity_id";
-    let (reason, data) = (
-        json!({"reason": "no-arn"}),
-        json!({"reason": "data-source"}),
-    );
+    let (id, realm) = ("cloud_identity_id", "cloud_identity_realm");
+    let no_arn = json!({"reason": "no-arn"});
     let looks_up = json!({"cloud_identity_id": "arn:v"});
-    assert_eq!(entry(&[]), 1);
-    assert_eq!(
-        entry(&[
-            (id, json!(null)),
-            ("cloud_identity_realm", json!(null)),
-            ("no_identity", reason.clone())
-        ]),
-        1
-    );
-    assert_eq!(
-        entry(&[
-            ("mode", json!(null)),
-            ("type", json!(null)),
-            ("provider", json!(null))
-        ]),
-        1
-    );
+    assert_eq!(rows_read(&[]), 1);
+    // An entry may give a reason for having no identity instead.
+    let without_identity = [
+        (id, json!(null)),
+        (realm, json!(null)),
+        ("no_identity", no_arn.clone()),
+    ];
+    assert_eq!(rows_read(&without_identity), 1);
+    let without_optional_fields = ["mode", "type", "provider"].map(|key| (key, json!(null)));
+    assert_eq!(rows_read(&without_optional_fields), 1);
     for changes in [
+        // The address is missing or invalid.
         &[("address", json!(null))][..],
         &[("address", json!("no address"))],
         &[("address", json!(["a_b.c"]))],
+        // The mode or type contradicts the address.
         &[("mode", json!("data"))],
         &[("type", json!("aws_sqs_queue"))],
+        // A field has the wrong JSON type.
         &[("provider", json!(5))],
         &[("deposed", json!(true))],
+        // The ID or realm is invalid.
         &[(id, json!(null))],
         &[(id, json!(""))],
         &[(id, json!(5))],
-        &[("cloud_identity_realm", json!("two words"))],
-        &[("cloud_identity_realm", json!(5))],
-        &[("no_identity", reason.clone())],
+        &[(realm, json!("two words"))],
+        &[(realm, json!(5))],
+        // The entry has both an identity and a reason for having none.
+        &[("no_identity", no_arn.clone())],
         &[("no_identity", json!("no-arn"))],
+        // Only a data source can look up an object.
         &[("looks_up", looks_up.clone())],
-        &[(id, json!(null)), ("no_identity", reason.clone())],
+        // The realm is left without an ID.
+        &[(id, json!(null)), ("no_identity", no_arn.clone())],
+        // This release doesn't know the reason.
         &[
             (id, json!(null)),
-            ("cloud_identity_realm", json!(null)),
+            (realm, json!(null)),
             ("no_identity", json!({"reason": "of-a-later-version"})),
         ],
+        // A managed resource claims to be a data source.
         &[
             (id, json!(null)),
-            ("cloud_identity_realm", json!(null)),
-            ("no_identity", data),
+            (realm, json!(null)),
+            ("no_identity", json!({"reason": "data-source"})),
             ("looks_up", looks_up),
         ],
     ] {
-        assert_eq!(entry(changes), 0, "{changes:?}");
+        assert_eq!(rows_read(changes), 0, "{changes:?}");
     }
 }
 
@@ -502,7 +518,10 @@ fn last_duplicate_json_key_wins() {
         }}], "serial": 1, "serial": 2, "version": 4}}"#};
     let read = read(json.as_bytes()).unwrap();
     assert_eq!(read.serial, Some(2));
-    assert_eq!(lines(&read), [r#"a_b.c[1]  arn=y tags=None Some("b")"#]);
+    assert_eq!(
+        describe_rows(&read),
+        [r#"a_b.c[1]  arn=y tags=None Some("b")"#]
+    );
 }
 
 #[test]
@@ -525,6 +544,7 @@ fn provider_source_is_extracted_from_the_provider_address() {
             r#"provider["registry.terraform.io/-/aws"]"#,
             "registry.terraform.io/-/aws",
         ),
+        // Legacy and malformed addresses are kept as they are.
         ("provider.aws", "provider.aws"),
         ("module.a.provider.aws.west", "module.a.provider.aws.west"),
         ("provider. null", "provider. null"),
@@ -581,7 +601,8 @@ fn index_key_must_be_null_an_integer_or_a_string() {
     }
 }
 
-/// The expected pair holds the identity tag and the realm tag.
+/// Each case is the value of `tags`, and the identity tag and realm tag that are read from it, or
+/// `None` if the value isn't a map.
 #[test]
 fn tags_are_read_only_from_a_map_with_primitive_values() {
     for (tags, expected) in [
@@ -598,6 +619,7 @@ fn tags_are_read_only_from_a_map_with_primitive_values() {
             json!({IDENTITY_TAG: "null", REALM_TAG: null}),
             Some((Some("null"), None)),
         ),
+        // Numbers and booleans become strings, but collections are ignored.
         (
             json!({IDENTITY_TAG: 12, REALM_TAG: true}),
             Some((Some("12"), Some("true"))),
@@ -630,10 +652,12 @@ fn tags_are_read_only_from_a_map_with_primitive_values() {
 #[test]
 fn null_attribute_marks_the_attribute_list_as_complete() {
     for (attributes, complete) in [
+        // Nulls prove nothing if the tags are null too.
         (
             json!({"arn": null, "catalog_id": null, "tags": null, "tags_all": null}),
             false,
         ),
+        // Only a null at the top level matters.
         (
             json!({"arn": "a", "policy": "null", "grant": [null], "x": {"y": null}}),
             false,
@@ -648,6 +672,7 @@ fn null_attribute_marks_the_attribute_list_as_complete() {
     }
 }
 
+/// `attributes_flat` is Terraform's legacy format, with keys such as `tags.Name`.
 #[test]
 fn attributes_flat_is_read_only_if_attributes_is_missing() {
     let flat = json!({
@@ -660,14 +685,19 @@ fn attributes_flat_is_read_only_if_attributes_is_missing() {
         json!({"attributes": null, "attributes_flat": flat}),
     ] {
         assert_eq!(
-            line(&row(instance)),
+            describe_row(&row(instance)),
             format!("aws_s3_bucket.b {AWS} {expected}")
         );
     }
     let both = row(json!({"attributes_flat": flat, "attributes": {"arn": "arn:nested"}}));
-    assert_eq!(line(&both), format!("aws_s3_bucket.b {AWS} arn=arn:nested"));
+    assert_eq!(
+        describe_row(&both),
+        format!("aws_s3_bucket.b {AWS} arn=arn:nested")
+    );
+    // `tags.#` is the length of a list of blocks, so these tags aren't a map.
     let blocks = row(json!({"attributes_flat": {"tags.#": "1", "tags.0.key": "k"}}));
-    assert_eq!(line(&blocks), format!("aws_s3_bucket.b {AWS}"));
+    assert_eq!(describe_row(&blocks), format!("aws_s3_bucket.b {AWS}"));
+    // Sensitive paths apply to this format too.
     let sensitive = json!([[{"type": "get_attr", "value": "arn"}]]);
     let marked = row(json!({"attributes_flat": flat, "sensitive_attributes": sensitive}));
     assert_eq!(marked.row.attributes.arn.as_deref(), Some(SENSITIVE));
@@ -709,8 +739,11 @@ fn redactable_attributes() -> Value {
     json!({"arn": "a", "catalog_id": "c", "tags": tags, "tags_all": tags})
 }
 
+/// Each case is the value of `sensitive_attributes`, which is a list of paths made of steps, and
+/// the expected [`redacted_fields`]. Marking a tag in `tags` also redacts its copy in `tags_all`.
 #[test]
-fn sensitive_attributes_in_state_redact_everything_they_may_cover() {
+fn values_under_a_sensitive_path_in_a_state_file_are_redacted() {
+    // A step selects an attribute or an index. An index is written either raw or with its type.
     let attr = |name: &str| json!({"type": "get_attr", "value": name});
     let raw = |name: &str| json!({"type": "index", "value": name});
     let typed = |name: &str| json!({"type": "index", "value": {"value": name, "type": "string"}});
@@ -767,8 +800,10 @@ fn sensitive_attributes_in_state_redact_everything_they_may_cover() {
     }
 }
 
+/// Each case is the value of `sensitive_values`, in which `true` marks a value, and the expected
+/// [`redacted_fields`].
 #[test]
-fn sensitive_values_in_show_json_redact_everything_they_may_cover() {
+fn values_marked_sensitive_in_show_json_are_redacted() {
     for (marks, expected) in [
         (json!(null), ""),
         (json!({}), ""),
@@ -823,6 +858,7 @@ fn invalid_entries_do_not_affect_the_others() {
         resource[key] = value;
         resource
     };
+    // Only `{}` is a valid instance.
     let instances = json!([7, null, {}, [], {"index_key": {}}, {"deposed": 5}]);
     let read = state(&v4(json!([
         null,
@@ -838,6 +874,7 @@ fn invalid_entries_do_not_affect_the_others() {
         with("module", json!({"a": [1e300]})),
         with("instances", json!({"a": {}})),
         with("instances", json!([])),
+        // Only these two yield a row. An invalid provider is read as an empty one.
         with("instances", instances),
         with("provider", json!(5)),
     ])));
@@ -845,8 +882,10 @@ fn invalid_entries_do_not_affect_the_others() {
         format!("aws_s3_bucket.b {AWS}"),
         "aws_s3_bucket.b ".to_owned(),
     ];
-    assert_eq!(lines(&read), expected);
+    assert_eq!(describe_rows(&read), expected);
 
+    // In `show -json`, a module with an invalid address is skipped, but its children are still
+    // read.
     let broken = json!({"mode": "managed", "type": 5, "name": "c"});
     let good = json!({"mode": "managed", "type": "a_b", "name": "c", "values": []});
     let read = state(&json!({"format_version": "0.1", "values": {"root_module": {
@@ -859,7 +898,7 @@ fn invalid_entries_do_not_affect_the_others() {
             {"address": 5, "resources": [good]},
         ],
     }}}));
-    assert_eq!(lines(&read), ["a_b.c ", "module.a.a_b.c "]);
+    assert_eq!(describe_rows(&read), ["a_b.c ", "module.a.a_b.c "]);
 }
 
 #[test]
@@ -908,6 +947,7 @@ fn file_without_resources_is_read_as_empty_state() {
 /// An endless stream must not be read to its end.
 #[test]
 fn a_stream_is_refused_at_its_first_syntax_error() {
+    // Returns the error for a stream that begins with `start` and then repeats one byte forever.
     let refused =
         |start: &str, forever: u8| match read_stream(start.as_bytes().chain(io::repeat(forever))) {
             Err(ReadError::FileFault(problem)) => problem.to_string(),
@@ -939,11 +979,13 @@ fn a_stream_is_refused_at_its_first_syntax_error() {
 #[test]
 fn unsupported_formats_have_a_clear_error() {
     let not_a_state = FileFault::NotAState.to_string();
-    let (malformed, no_object) = (
+    let (malformed, not_an_object) = (
         FileFault::Malformed.to_string(),
         "invalid JSON: a state file must start with `{`",
     );
     for (json, expected) in [
+        // Old Terraform state has `modules`, so a low version with `resources` must be our cached
+        // state.
         (
             json!({"version": 2, "modules": []}),
             "state format 2 is too old: run `terraform apply -refresh-only` once to upgrade it",
@@ -964,6 +1006,7 @@ fn unsupported_formats_have_a_clear_error() {
             json!({"serial": 1, "lineage": "l", "meta": {}, "encrypted_data": "x", "encryption_version": "v0"}),
             "the state is encrypted: use `tofu show -json > …` to write a readable copy",
         ),
+        // JSON that isn't state, or whose fields have the wrong type.
         (json!({"version": 1}), &not_a_state),
         (json!({"version": 1, "stacks": []}), &not_a_state),
         (json!({"version": 0, "resources": []}), &not_a_state),
@@ -981,6 +1024,7 @@ fn unsupported_formats_have_a_clear_error() {
             json!({"format_version": "1.0", "prior_state": 5}),
             &malformed,
         ),
+        // The JSON output of other Terraform commands.
         (
             json!({"format_version": "1.0", "provider_schemas": {}}),
             &not_a_state,
@@ -999,12 +1043,13 @@ fn unsupported_formats_have_a_clear_error() {
         ),
         (json!({"name": "package", "version": "1.2.3"}), &not_a_state),
         (json!({}), &not_a_state),
-        (json!([]), no_object),
-        (json!("text"), no_object),
-        (json!(4), no_object),
+        (json!([]), not_an_object),
+        (json!("text"), not_an_object),
+        (json!(4), not_an_object),
     ] {
         assert_eq!(read_error(json.to_string()), expected, "{json}");
     }
+    // Files that aren't valid JSON.
     for (text, expected) in [
         (
             "{\"version\": 4,\n  \"resources\": [}",
@@ -1045,16 +1090,19 @@ fn unsupported_formats_have_a_clear_error() {
 #[test]
 fn a_byte_order_mark_and_windows_line_ends_are_ignored() {
     let pretty = serde_json::to_string_pretty(&full_v4()).unwrap();
-    let expected = lines(&read(pretty.as_bytes()).unwrap());
+    let expected = describe_rows(&read(pretty.as_bytes()).unwrap());
     for text in [
         format!("\u{feff}{pretty}"),
         pretty.replace('\n', "\r\n"),
         format!("\u{feff}\r\n{}\r\n", pretty.replace('\n', "\r\n")),
     ] {
-        assert_eq!(lines(&read(text.as_bytes()).unwrap()), expected);
+        assert_eq!(describe_rows(&read(text.as_bytes()).unwrap()), expected);
     }
     for file in ["bom", "crlf"] {
-        let read = read(&case(&format!("small/encodings/{file}/terraform.tfstate"))).unwrap();
+        let read = read(&case_file(&format!(
+            "small/encodings/{file}/terraform.tfstate"
+        )))
+        .unwrap();
         assert_eq!(read.rows.len(), 1, "{file}");
     }
 }
@@ -1077,6 +1125,7 @@ fn file_cut_off_at_any_byte_is_reported_as_truncated() {
 
 #[test]
 fn deeply_nested_json_does_not_overflow_the_stack() {
+    // Each template below has `DEEP` where the nested value goes.
     let nest = |text: &str, deep: &str| text.replace("DEEP", deep);
     let (lists, objects) = (
         format!("{}{}", "[".repeat(200_000), "]".repeat(200_000)),
@@ -1091,8 +1140,11 @@ fn deeply_nested_json_does_not_overflow_the_stack() {
         {"version":4,"resources":[{"mode":"managed","type":"a_b","name":"c",
             "instances":[{"attributes":{"policy":DEEP,"arn":"x"}}]}]}"#};
     for deep in [&lists, &objects] {
+        // An attribute that we don't keep is skipped at any depth.
         let read = read(nest(attributes, deep).as_bytes()).unwrap();
-        assert_eq!(lines(&read), ["a_b.c  arn=x"]);
+        assert_eq!(describe_rows(&read), ["a_b.c  arn=x"]);
+        // On its own, the value is rejected as not being a state. In the other positions, any
+        // result will do as long as nothing crashes.
         assert!(read_error(deep).contains("a state"));
         for text in [
             r#"{"version":DEEP}"#,
@@ -1113,14 +1165,16 @@ fn deeply_nested_json_does_not_overflow_the_stack() {
 /// Reads a file, and returns the debug output of the resulting state or error.
 fn read_debug(bytes: &[u8]) -> String {
     match read(bytes) {
-        Ok(state) => format!("{state:?} {:?}", lines(&state)),
+        Ok(state) => format!("{state:?} {:?}", describe_rows(&state)),
         Err(ReadError::FileFault(problem)) => format!("{problem:?} {problem}"),
         Err(ReadError::Empty) => "empty".to_owned(),
     }
 }
 
+/// The secret is put wherever a file can hold text, even in keys. The fields that we would normally
+/// keep are marked sensitive.
 #[test]
-fn secrets_are_not_kept() {
+fn secrets_appear_in_neither_the_parsed_state_nor_errors() {
     let secret = "hunter2";
     let tags = json!({"Name": secret, secret: "x", IDENTITY_TAG: secret, REALM_TAG: secret});
     let attributes = json!({
@@ -1166,6 +1220,7 @@ fn secrets_are_not_kept() {
             }
         }
     }
+    // Nor may the error for a top-level key with a value of the wrong type.
     for key in [
         "version",
         "format_version",
@@ -1196,6 +1251,8 @@ fn damaged_files_do_not_panic() {
     ];
     for json in all_formats() {
         let text = serde_json::to_string_pretty(&json).unwrap();
+        // `full_or` picks the larger count when the slow tests are enabled. Each round replaces,
+        // deletes or inserts up to four bytes.
         for _ in 0..full_or(4_000, 200) {
             let mut damaged = text.clone().into_bytes();
             for _ in 0..=random.below(4) {
@@ -1227,7 +1284,7 @@ impl Read for Trickle<'_> {
 }
 
 #[test]
-fn a_stream_reads_the_same_in_pieces_of_any_size() {
+fn streamed_state_is_parsed_the_same_for_any_chunk_size() {
     for json in all_formats() {
         for text in [
             json.to_string(),
@@ -1235,7 +1292,7 @@ fn a_stream_reads_the_same_in_pieces_of_any_size() {
         ] {
             let expected = read(text.as_bytes()).unwrap();
             if expected.format == StateFormat::Inventory {
-                continue;
+                continue; // Cached state can't be read from a stream.
             }
             for most in [1, 2, 7, 63, 64, 65, 200] {
                 let stream = Trickle {
@@ -1243,7 +1300,10 @@ fn a_stream_reads_the_same_in_pieces_of_any_size() {
                     random: Random(most as u64),
                     most,
                 };
-                assert_eq!(lines(&read_stream(stream).unwrap()), lines(&expected));
+                assert_eq!(
+                    describe_rows(&read_stream(stream).unwrap()),
+                    describe_rows(&expected)
+                );
             }
         }
     }
@@ -1253,10 +1313,11 @@ fn a_stream_reads_the_same_in_pieces_of_any_size() {
 fn very_long_strings_are_read_intact() {
     let long = "a\"\\é".repeat(20_000);
     let arn = format!("arn:{long}");
-    for before in [0, 1, 31, 63] {
+    // The padding shifts the long strings to different offsets in the file.
+    for padding in [0, 1, 31, 63] {
         let tags = json!({"Name": long, IDENTITY_TAG: arn});
         let attributes = json!({
-            "a": "x".repeat(before), "arn": arn, "policy": long, "tags": tags, long.clone(): null,
+            "a": "x".repeat(padding), "arn": arn, "policy": long, "tags": tags, long.clone(): null,
         });
         let text = v4(json!([bucket(json!({"attributes": attributes}))])).to_string();
         let read = read(text.as_bytes()).unwrap();
@@ -1264,6 +1325,7 @@ fn very_long_strings_are_read_intact() {
         assert_eq!(attributes.arn.as_deref(), Some(&*arn));
         let tags = attributes.tags.as_ref().unwrap();
         assert_eq!(tags.identity.as_deref(), Some(&*arn));
+        // The null under the long key was seen too.
         assert!(attributes.is_complete);
         // Cut the file off in the middle of a long string.
         let end = text.len() - arn.len();
@@ -1277,7 +1339,7 @@ fn very_long_strings_are_read_intact() {
 /// A value of the wrong type must not stop the parser, because its error would quote the value.
 #[test]
 #[ignore = "slow"]
-fn corrupted_file_is_reported_as_invalid_json_exactly_if_serde_json_rejects_it() {
+fn reader_agrees_with_serde_json_on_which_corrupted_files_are_invalid() {
     let mut random = Random(4);
     let bytes = b"\"{}[],:0-e.+n tx\n\t\x01\x0c";
     for json in all_formats() {
@@ -1294,6 +1356,8 @@ fn corrupted_file_is_reported_as_invalid_json_exactly_if_serde_json_rejects_it()
                 continue; // We don't validate UTF-8 in the values that we skip.
             }
             let expected = serde_json::from_slice::<Value>(&damaged).err();
+            // Both sides are `None` for valid JSON, and otherwise say whether the file is
+            // truncated.
             let is_truncated = match read(&damaged) {
                 Err(ReadError::FileFault(FileFault::NotJson(_))) => Some(false),
                 Err(ReadError::FileFault(FileFault::Truncated)) => Some(true),

@@ -1,13 +1,14 @@
-//! Tests for writing cached state (called an inventory in the code) and reading it back. It stores
-//! the attributes that we need for each resource instance, or row, along with a verdict: the
-//! instance's identity, or the reason why it has none.
+//! Tests for writing cached state (called an inventory in the code) and reading it back. For each
+//! resource instance, or row, it stores the attributes that determine the instance's identity,
+//! along with a *verdict*: that identity, or the reason why there is none. A reader normally
+//! recomputes the identity from the attributes, and only uses the verdict if they are missing.
 
 use std::time::{Duration, UNIX_EPOCH};
 
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::state::{
-    FileFault, InventoryHeader, InventoryWriter, ReadError, RowVerdict, State, StateFormat, read,
-    read_stream,
+    FileFault, InventoryHeader, InventoryWriter, ReadError, RecordedRow, RowVerdict, State,
+    StateFormat, read, read_stream,
 };
 use indoc::indoc;
 
@@ -38,7 +39,8 @@ const STATE: &str = indoc! {r#"
       "instances": [{"attributes": {"tags": {"Name": "not-a-real-secret"},
           "filter": [{"name": "tag:Team", "values": ["not-a-real-secret"]}]}}]}]}"#};
 
-/// Writes `state` as cached state, as if the addresses in `ignored` had an ignore comment.
+/// Writes `state` as cached state, as if the resources at the addresses in `ignored` had an ignore
+/// comment, which opts them out of identity checks.
 fn inventory_bytes(state: &State, ignored: &[&str]) -> Vec<u8> {
     let registry = IdentityRegistry::built_in();
     let verdicts = state.rows.unpack_all().iter().map(|row| {
@@ -67,42 +69,39 @@ fn cached_state_keeps_every_resource_instance_but_no_secrets() {
     let state = read(STATE.as_bytes()).unwrap();
     let bytes = inventory_bytes(&state, &[]);
     assert!(!String::from_utf8_lossy(&bytes).contains("not-a-real-secret"));
-    let again = read(&bytes).unwrap();
-    assert_eq!(again.format, StateFormat::Inventory);
+    let cached = read(&bytes).unwrap();
+    assert_eq!(cached.format, StateFormat::Inventory);
     assert_eq!(
-        (again.serial, again.lineage),
+        (cached.serial, cached.lineage),
         (state.serial, state.lineage.clone())
     );
-    assert_eq!(*again.outputs.unwrap(), ["password"]);
-    assert_eq!(again.name.as_deref(), Some("live/net@blue"));
+    assert_eq!(*cached.outputs.unwrap(), ["password"]);
+    assert_eq!(cached.name.as_deref(), Some("live/net@blue"));
+    // The time is stored in whole seconds.
     let cached_at = UNIX_EPOCH + Duration::from_secs(1_700_000_000);
-    assert_eq!(again.cached_at, Some(cached_at));
-    let mut rows: Vec<_> = state
-        .rows
-        .unpack_all()
-        .iter()
-        .map(|it| format!("{it:?}"))
-        .collect();
-    let mut same: Vec<_> = again
-        .rows
-        .unpack_all()
-        .iter()
-        .map(|it| format!("{it:?}"))
-        .collect();
-    rows.sort();
-    same.sort();
-    assert_eq!(rows, same);
+    assert_eq!(cached.cached_at, Some(cached_at));
+    let sorted_rows = |rows: &[RecordedRow]| {
+        let mut rows = Vec::from_iter(rows.iter().map(|it| format!("{it:?}")));
+        rows.sort();
+        rows
+    };
+    assert_eq!(
+        sorted_rows(state.rows.unpack_all()),
+        sorted_rows(cached.rows.unpack_all())
+    );
 }
 
 #[test]
 fn ignore_comments_are_stored_in_cached_state() {
     let state = read(STATE.as_bytes()).unwrap();
     let address = "aws_glue_connection.g";
-    let again = read(&inventory_bytes(&state, &[address])).unwrap();
-    for record in again.rows.unpack_all().iter() {
+    let cached = read(&inventory_bytes(&state, &[address])).unwrap();
+    for record in cached.rows.unpack_all().iter() {
         let is_ignored = record.row.address.to_string() == address;
         assert_eq!(record.is_ignored_by_comment(), is_ignored);
+        // Every entry has attributes, so none falls back on its verdict.
         assert!(record.inventory_verdict().is_none());
+        // The ignored resource keeps its attributes. It is the only one with a `catalog_id`.
         assert_eq!(
             record.row.attributes.text("catalog_id").is_some(),
             is_ignored
@@ -115,40 +114,43 @@ fn stored_identity_is_used_if_an_entry_has_no_attributes() {
     let state = read(STATE.as_bytes()).unwrap();
     let mut inventory: serde_json::Value =
         serde_json::from_slice(&inventory_bytes(&state, &[])).unwrap();
+    // Remove the attributes, and the checksum that this edit would break.
     inventory["checksum"].take();
     for resource in inventory["resources"].as_array_mut().unwrap() {
         resource.as_object_mut().unwrap().remove("attributes");
     }
-    let again = read(inventory.to_string().as_bytes()).unwrap();
-    assert_eq!(again.rows.len(), state.rows.len());
-    let verdicts = again
+    let cached = read(inventory.to_string().as_bytes()).unwrap();
+    assert_eq!(cached.rows.len(), state.rows.len());
+    let verdicts = cached
         .rows
         .unpack_all()
         .iter()
         .map(|row| row.inventory_verdict().unwrap());
     let ids = verdicts.filter_map(|verdict| Some(&*verdict.identity.as_ref().ok()?.id));
+    // Only the first bucket has an identity, which comes from its tag.
     assert_eq!(ids.collect::<Vec<_>>(), ["x"]);
 }
 
 #[test]
-fn an_entry_whose_attributes_are_malformed_is_left_out() {
-    // Returns 1 if an entry with these fields is read, or 0 if it's skipped.
-    let entry = |changes: &str| {
+fn entry_with_a_field_of_the_wrong_type_is_skipped() {
+    // Returns 1 if an entry with these fields is read, or 0 if it is skipped.
+    let rows_read = |fields: &str| {
         let text =
-            format!(r#"{{"version": 1, "resources": [{{"address": "aws_vpc.v", {changes}}}]}}"#);
+            format!(r#"{{"version": 1, "resources": [{{"address": "aws_vpc.v", {fields}}}]}}"#);
         read(text.as_bytes()).unwrap().rows.len()
     };
-    assert_eq!(entry(r#""attributes": {"arn": "a"}"#), 1);
-    assert_eq!(entry(r#""attributes": {}, "complete": true"#), 1);
+    assert_eq!(rows_read(r#""attributes": {"arn": "a"}"#), 1);
+    assert_eq!(rows_read(r#""attributes": {}, "complete": true"#), 1);
     // An unknown reason is harmless, because the identity is derived from the attributes.
     assert_eq!(
-        entry(r#""attributes": {}, "no_identity": {"reason": "new"}"#),
+        rows_read(r#""attributes": {}, "no_identity": {"reason": "new"}"#),
         1
     );
-    assert_eq!(entry(r#""attributes": 7"#), 0);
-    assert_eq!(entry(r#""attributes": {}, "complete": 7"#), 0);
-    assert_eq!(entry(r#""attributes": {}, "deposed": 7"#), 0);
-    assert_eq!(entry(r#""attributes": {}, "provider": 7"#), 0);
+    // A field of the wrong type makes the entry invalid.
+    assert_eq!(rows_read(r#""attributes": 7"#), 0);
+    assert_eq!(rows_read(r#""attributes": {}, "complete": 7"#), 0);
+    assert_eq!(rows_read(r#""attributes": {}, "deposed": 7"#), 0);
+    assert_eq!(rows_read(r#""attributes": {}, "provider": 7"#), 0);
 }
 
 #[test]
@@ -174,6 +176,7 @@ fn reading_from_a_stream_matches_reading_from_a_file() {
         let (stream, file) = read_both(text.as_bytes());
         assert_eq!(stream, file, "{:.40}", text);
     }
+    // Cut the file off at a sample of positions.
     for end in (1..STATE.len()).step_by(13) {
         let (stream, file) = read_both(&STATE.as_bytes()[..end]);
         assert_eq!(stream, file, "{end}");
@@ -187,15 +190,17 @@ fn reading_from_a_stream_matches_reading_from_a_file() {
     );
 }
 
-/// Dropping the last byte breaks the checksum, which goes unnoticed only if it isn't verified.
+/// The header is the first line of a cached state. If its digest is already known, the rest of the
+/// file isn't read. Truncating the file breaks the checksum, and so shows whether it was verified.
 #[test]
 fn checksum_is_skipped_only_if_the_header_was_seen_before() {
-    let json = inventory_bytes(&read(STATE.as_bytes()).unwrap(), &[]);
-    let known = InventoryHeader::read(&json).unwrap().state.header_digest;
-    let other = inventory_bytes(&State::absent(), &[]);
-    let is_read = |json: &[u8], known| InventoryHeader::read_again(json, known).is_some();
-    assert!(is_read(&json, None) && is_read(&other, known));
-    assert!(is_read(&json[..json.len() - 1], known));
-    assert!(!is_read(&json[..json.len() - 1], None));
-    assert!(!is_read(&other[..other.len() - 1], known));
+    let seen = inventory_bytes(&read(STATE.as_bytes()).unwrap(), &[]);
+    let seen_digest = InventoryHeader::read(&seen).unwrap().state.header_digest;
+    let unseen = inventory_bytes(&State::absent(), &[]);
+    let is_accepted = |json: &[u8], digest| InventoryHeader::read_again(json, digest).is_some();
+    assert!(is_accepted(&seen, None) && is_accepted(&unseen, seen_digest));
+    let truncated = |json: &[u8]| json[..json.len() - 1].to_vec();
+    assert!(is_accepted(&truncated(&seen), seen_digest));
+    assert!(!is_accepted(&truncated(&seen), None));
+    assert!(!is_accepted(&truncated(&unseen), seen_digest));
 }

@@ -1,6 +1,7 @@
-//! Tests for what we keep of a state's outputs. To avoid storing secrets, that is only their names
-//! and shapes: the type, length and hashed keys. A string stays known only if it is the ID or name
-//! of a resource in the same state.
+//! Tests for what we keep of a state's outputs. To avoid storing secrets, we only keep each
+//! output's name and its *shape*: its type, its length and the hashes of its keys. A string's value
+//! is kept only if it is the ID or name of a resource in the same state, and is then stored as a
+//! reference to that resource.
 
 use gantrycd_base::text::KeyHash;
 use gantrycd_inputs::state::saved_plan::read_plan;
@@ -10,7 +11,8 @@ use gantrycd_support::fixture::state_json;
 use indoc::{formatdoc, indoc};
 use serde_json::{Value as Json, json};
 
-/// The resource instances in the test state, in the fixture format.
+/// The resource instances in the test state, one per line. `arn=` and `.NAME=` set attributes,
+/// `deposed=` marks a deposed object, and `untaggable` omits the tag attributes.
 const ROWS: &str = indoc! {"
     aws_subnet.a arn=arn:aws:ec2:eu-west-1:111122223333:subnet/subnet-0123456789abcdef0
     aws_ssm_parameter.p arn=arn:aws:ssm:eu-west-1:111122223333:parameter/app/url .value=hunter2
@@ -31,24 +33,30 @@ fn state_with(outputs: Json) -> State {
 
 /// Rebuilds an output's value from its shape, with unknowns for the parts that weren't kept.
 fn output(state: &State, name: &str) -> Option<Value> {
-    let outputs = state.output_shapes.to_value(&state.rows, true);
+    let keeps_sets = true;
+    let outputs = state.output_shapes.to_value(&state.rows, keeps_sets);
     outputs.entry_value(name).cloned()
 }
 
 #[test]
 fn output_string_is_kept_only_if_it_is_a_resource_id_or_name() {
     for (text, is_known) in [
+        // An ARN, the name at its end, or a generated ID.
         ("arn:aws:s3:::logs", true),
         ("logs", true),
         ("subnet-0123456789abcdef0", true),
         ("pcx-0123456789abcdef0", true),
         ("/app/url", true),
+        // No resource has exactly this ID or name.
         ("subnet-0fedcba9876543210", false),
         ("arn:aws:s3:::logs/key", false),
         ("ogs", false),
+        // A number at the end of an ARN is a revision, not a name.
         ("7", false),
         ("", false),
+        // The name of a deposed object.
         ("deposed", false),
+        // Attributes that we don't keep for these types, and that may be secret.
         ("hunter2", false),
         ("generated-secret", false),
         ("alice", false),
@@ -60,7 +68,8 @@ fn output_string_is_kept_only_if_it_is_a_resource_id_or_name() {
 }
 
 #[test]
-fn a_sensitive_output_has_no_shape() {
+fn only_the_name_of_a_sensitive_output_is_kept() {
+    // A malformed `sensitive` flag is treated as true.
     for mark in [json!(true), json!("true"), json!({})] {
         let state = state_with(json!({ "x": { "value": ["logs"], "sensitive": mark } }));
         assert!(state.output_shapes.is_empty(), "{mark}");
@@ -82,6 +91,7 @@ fn stored_shapes_round_trip_without_revealing_keys_or_values() {
         assert!(!json.to_string().contains(text), "{text}");
         assert!(!String::from_utf8_lossy(&bytes).contains(text), "{text}");
     }
+    // Even a resource name is stored as a reference rather than as text.
     assert!(!json.to_string().contains("logs"));
     let shapes = &state.output_shapes;
     assert_eq!(
@@ -91,6 +101,7 @@ fn stored_shapes_round_trip_without_revealing_keys_or_values() {
     assert_eq!(binary::decode(&bytes).unwrap().output_shapes, *shapes);
 
     let value = output(&state, "x").unwrap();
+    // The hashes are enough to tell which keys exist.
     assert!(matches!(value.get("bob@example.com"), KeyLookup::Absent));
     let ids = value.entry_value("alice@example.com").unwrap();
     let ids = ids.entry_value("ids").unwrap();
@@ -98,13 +109,15 @@ fn stored_shapes_round_trip_without_revealing_keys_or_values() {
 }
 
 #[test]
-fn a_damaged_shape_is_unknown() {
+fn output_is_unknown_if_its_cached_shape_is_corrupt() {
     let state = state_with(json!({}));
     for shape in [
+        // Values that describe no shape.
         json!(7),
         json!("new"),
         json!({ "keys": { "no hash": null } }),
         json!({ "list": 7 }),
+        // References to a resource or attribute that doesn't exist.
         json!({ "resource": "aws_vpc.gone", "attribute": "arn", "start": 0 }),
         json!({ "resource": "aws_subnet.a", "attribute": "other", "start": 0 }),
     ] {
@@ -132,6 +145,7 @@ fn a_huge_or_deep_output_leaves_the_others_known() {
     let state = read(state.as_bytes()).unwrap();
     assert!(output(&state, "huge").is_none());
     assert_eq!(output(&state, "small").unwrap().elements().len(), 1);
+    // The deep value is cut short, so that the JSON parser can read the stored shapes back.
     let stored = state
         .output_shapes
         .to_json(state.rows.unpack_all())
@@ -164,6 +178,7 @@ fn planned_output_keeps_its_shape_unless_it_is_sensitive() {
     });
     let (state, plan) = read_plan(&mut plan.to_string().as_bytes(), |_, _| false).unwrap();
     assert!(!format!("{state:?} {plan:?}").contains("hunter2"));
+    // The prior state has the shapes before the apply, and `changed_outputs` those after it.
     assert!(output(&state, "open").is_some() && output(&state, "secret").is_none());
     assert_eq!(
         plan.changed_outputs["secret"].to_planned_value(),
@@ -173,6 +188,7 @@ fn planned_output_keeps_its_shape_unless_it_is_sensitive() {
     assert_eq!(open.entry_value("id"), Some(&Value::unknown()));
     assert!(matches!(open.get("a"), KeyLookup::Absent));
     let list = open.entry_value("list").unwrap().elements();
+    // The first element is only known after the apply. Of the second, we keep just the type.
     assert!(list[0] == Value::unknown() && list[1].is_primitive());
 }
 
@@ -184,6 +200,7 @@ fn output_names(json: &str) -> Option<String> {
 #[test]
 fn output_names_are_sorted_in_every_format() {
     for json in [
+        // A state file, `show -json` output, and our cached state.
         r#"{"version": 4, "outputs": {"b": {"value": {"c": 1}}, "a": {"value": 2}}}"#,
         r#"{"format_version": "1.0", "values": {"outputs": {"b": {}, "\u0061": {}}}}"#,
         r#"{"version": 1, "resources": [], "outputs": ["b", "a", "b"]}"#,
@@ -202,15 +219,19 @@ fn state_without_an_outputs_field_has_no_outputs() {
 #[test]
 fn output_names_are_unknown_if_the_file_does_not_list_them_reliably() {
     for json in [
+        // Cached state that doesn't list its outputs.
         r#"{"version": 1, "resources": []}"#,
+        // Malformed outputs.
         r#"{"version": 1, "resources": [], "outputs": ["a", 7]}"#,
         r#"{"version": 4, "outputs": 7}"#,
+        // The outputs in a plan's prior state already reflect the new configuration.
         r#"{"format_version": "1.2", "prior_state": {"values": {"outputs": {"a": {}}}}}"#,
     ] {
         assert_eq!(output_names(json), None, "{json}");
     }
 }
 
+/// These hashes are stored in cached state, which later releases must be able to read.
 #[test]
 fn the_hash_of_a_key_never_changes() {
     assert_eq!(KeyHash::new("name").to_string(), "a8ff84c12d48cfa6");

@@ -26,21 +26,33 @@ fn state(name: &str) -> State {
     read(state.to_string().as_bytes()).unwrap()
 }
 
-/// Packs `state(old)`, as if its file now contained `state(new)`. If `is_damaged` is set, the last
-/// packed byte is corrupted.
-fn pack(old: &str, new: &'static str, is_damaged: bool) -> State {
+/// Whether the packed bytes are stored as they are, or with their last byte changed.
+#[derive(Clone, Copy, PartialEq)]
+enum Bytes {
+    Intact,
+    Corrupt,
+}
+
+/// Packs `state(packed_name)`. Reading its file again returns `state(name_in_file)`, so different
+/// names simulate a file that has changed since.
+fn pack(packed_name: &str, name_in_file: &'static str, condition: Bytes) -> State {
     let store = |mut bytes: Vec<u8>| {
-        *bytes.last_mut().unwrap() ^= u8::from(is_damaged);
+        if condition == Bytes::Corrupt {
+            *bytes.last_mut().unwrap() ^= 1;
+        }
         bytes.into()
     };
-    let bytes = binary::encode(&state(old)).unwrap();
-    State::packed(bytes, store, Box::new(move || Some(state(new)))).unwrap()
+    let bytes = binary::encode(&state(packed_name)).unwrap();
+    let read_file = Box::new(move || Some(state(name_in_file)));
+    State::packed(bytes, store, read_file).unwrap()
 }
 
 #[test]
 fn one_row_is_unpacked_without_the_others() {
-    let (expected, packed) = (state("a"), pack("a", "b", false));
+    // The file differs, so the rows can only match if they come from the packed bytes.
+    let (expected, packed) = (state("a"), pack("a", "b", Bytes::Intact));
     for (position, row) in expected.rows.unpack_all().iter().enumerate() {
+        // Only the rows requested so far have been unpacked.
         assert_eq!(packed.rows.unpacked_count(), position);
         let unpacked = packed.rows.get(position).unwrap();
         assert_eq!(format!("{unpacked:?}"), format!("{row:?}"));
@@ -50,15 +62,19 @@ fn one_row_is_unpacked_without_the_others() {
 }
 
 #[test]
-fn a_temporary_copy_leaves_the_rows_packed() {
-    let rows = pack("a", "a", false).rows;
+fn unpacking_a_temporary_copy_leaves_the_original_rows_packed() {
+    let rows = pack("a", "a", Bytes::Intact).rows;
     assert_eq!(rows.temporary().unpack_all().iter().count(), ROW_COUNT);
     assert_eq!(rows.unpacked_count(), 0);
 }
 
 #[test]
-fn damaged_rows_come_from_the_file_only_if_it_is_unchanged() {
+fn corrupt_rows_are_reread_from_the_state_file_unless_it_has_changed() {
     let last_row = |state: State| format!("{:?}", state.rows.get(ROW_COUNT - 1));
-    assert_eq!(last_row(pack("a", "a", true)), last_row(state("a")));
-    assert!(LostRows::catch(|| last_row(pack("a", "b", true))).is_err());
+    assert_eq!(
+        last_row(pack("a", "a", Bytes::Corrupt)),
+        last_row(state("a"))
+    );
+    // If the file has changed, the access unwinds, and `LostRows::catch` turns that into an error.
+    assert!(LostRows::catch(|| last_row(pack("a", "b", Bytes::Corrupt))).is_err());
 }

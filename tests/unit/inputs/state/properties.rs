@@ -1,5 +1,6 @@
-//! Tests that the tags and attributes compared by data source lookups are kept only as hashes, and
-//! not at all if the tags are sensitive.
+//! Tests for a resource's *properties*: hashes of the tags and attributes that a data source such
+//! as `data "aws_subnet"` can search by. They let us match a data source to a resource in another
+//! stack without storing the values.
 
 use gantrycd_inputs::state::read;
 use serde_json::json;
@@ -7,7 +8,7 @@ use serde_json::json;
 #[test]
 fn lookup_hashes_are_dropped_if_the_tags_are_sensitive() {
     // Marks one attribute as sensitive, and returns the number of hashes that are kept.
-    let properties = |marked: &str| {
+    let hash_count = |marked: &str| {
         let instance = json!({
             "attributes": { "vpc_id": "vpc-1", "tags": { "Owner": "hunter2" } },
             "sensitive_attributes": [[{ "type": "get_attr", "value": marked }]],
@@ -17,15 +18,11 @@ fn lookup_hashes_are_dropped_if_the_tags_are_sensitive() {
         ] });
         let state = read(state.to_string().as_bytes()).unwrap();
         assert!(!format!("{state:?}").contains("hunter2"));
-        Some(
-            state.rows.unpack_all()[0]
-                .row
-                .attributes
-                .properties
-                .as_ref()?
-                .len(),
-        )
+        let subnet = &state.rows.unpack_all()[0].row;
+        subnet.attributes.properties.as_ref().map(|it| it.len())
     };
-    assert_eq!(properties("vpc_id"), Some(2));
-    assert_eq!(properties("tags"), None);
+    // There is one hash for `vpc_id`, even though it is sensitive, and one for the tag.
+    assert_eq!(hash_count("vpc_id"), Some(2));
+    // Sensitive tags drop all of the hashes.
+    assert_eq!(hash_count("tags"), None);
 }

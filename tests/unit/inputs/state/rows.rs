@@ -1,4 +1,5 @@
-//! Tests that a failure to load a state's resource instances isn't mistaken for an empty state.
+//! Tests that a failure to load a state's resource instances (rows) isn't mistaken for an empty
+//! state. Rows are loaded on first access, and a failure unwinds up to `LostRows::catch`.
 
 use std::sync::Arc;
 
@@ -6,13 +7,16 @@ use gantrycd_inputs::state::{LostRows, RecordedRow, RecordedRows};
 
 #[test]
 fn failure_to_load_resource_instances_is_not_treated_as_empty_state() {
-    // Expects `count` rows from a loader that returns `rows`. The result is `None` if loading
-    // fails, and otherwise whether there is a first row and how many there are.
-    let load = |count, rows: Option<Vec<RecordedRow>>| {
-        let rows = RecordedRows::new(count, Arc::new(move || rows.clone()));
+    // Accesses a state that should have `expected_count` rows, and whose loader returns `loaded`.
+    // Returns whether there is a first row and how many rows there are, or `None` on failure.
+    let access = |expected_count, loaded: Option<Vec<RecordedRow>>| {
+        let rows = RecordedRows::new(expected_count, Arc::new(move || loaded.clone()));
         LostRows::catch(|| (rows.get(0).is_some(), rows.unpack_all().to_vec().len())).ok()
     };
-    assert_eq!(load(1, None), None);
-    assert_eq!(load(1, Some(Vec::new())), None);
-    assert_eq!(load(0, Some(Vec::new())), Some((false, 0)));
+    // The loader fails.
+    assert_eq!(access(1, None), None);
+    // The loader returns fewer rows than expected.
+    assert_eq!(access(1, Some(Vec::new())), None);
+    // The state really is empty.
+    assert_eq!(access(0, Some(Vec::new())), Some((false, 0)));
 }

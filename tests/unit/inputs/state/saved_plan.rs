@@ -9,12 +9,15 @@ use gantrycd_support::paths;
 use indoc::indoc;
 use serde_json::{Value, json};
 
-/// Returns a few bytes at a time, like a slow pipe.
-struct SlowPipe<'a>(&'a [u8], u64);
+/// A reader that returns at most `chunk_size` bytes at a time.
+struct SlowPipe<'a> {
+    bytes: &'a [u8],
+    chunk_size: u64,
+}
 
 impl Read for SlowPipe<'_> {
     fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
-        (&mut self.0).take(self.1).read(buffer)
+        (&mut self.bytes).take(self.chunk_size).read(buffer)
     }
 }
 
@@ -23,12 +26,16 @@ fn read(mut input: impl Read) -> Result<(State, SavedPlan), PlanFileError> {
     read_plan(&mut input, |_, name| name == "name")
 }
 
+/// Reads a plan, and returns the debug output of everything that was kept.
 fn describe(input: impl Read) -> String {
     format!("{:?}", read(input).unwrap())
 }
 
-/// Returns a plan that deletes every other queue, starting with the first. Unlike in Terraform's
-/// output, its keys are sorted.
+/// Returns a plan with this many queues, of which every other one is deleted, starting with the
+/// first. The text `top-secret` marks values that must never be kept or quoted.
+///
+/// To trip up the reader, the strings contain quotes, brackets and backslashes, each queue has an
+/// attribute called `actions`, and the keys are sorted, unlike in Terraform's output.
 fn plan(queues: usize) -> Value {
     let provider = "registry.terraform.io/hashicorp/aws";
     let (mut resources, mut changes) = (Vec::new(), Vec::new());
@@ -58,8 +65,10 @@ fn plan(queues: usize) -> Value {
 #[test]
 fn each_change_points_to_its_instance_in_the_prior_state() {
     let mut json = plan(30);
+    // A very large attribute must not throw the reader off.
     json["resource_changes"][0]["change"]["before"]["policy"] = "x".repeat(400_000).into();
     let (state, plan) = read(json.to_string().as_bytes()).unwrap();
+    // No-ops aren't listed as changes, so change N is for queue 2N.
     assert_eq!((state.rows.len(), plan.changes.len()), (30, 15));
     for (index, change) in plan.changes.iter().enumerate() {
         assert_eq!(
@@ -74,29 +83,38 @@ fn each_change_points_to_its_instance_in_the_prior_state() {
 }
 
 #[test]
-fn plan_reads_the_same_regardless_of_formatting_encoding_and_chunk_size() {
+fn formatting_encoding_and_chunk_size_do_not_affect_the_parsed_plan() {
     let compact = plan(3).to_string();
     let expected = describe(compact.as_bytes());
+    // The baseline has the last queue's ARN, but no secret.
     assert!(expected.contains(":q2") && !expected.contains("top-secret"));
     let pretty = format!("\u{feff}{:#}\n", plan(3)).replace('\n', "\r\n");
     let variants: [Vec<u8>; _] = [
+        // UTF-16, with and without a byte order mark.
         pretty.encode_utf16().flat_map(u16::to_le_bytes).collect(),
         pretty.encode_utf16().flat_map(u16::to_be_bytes).collect(),
         compact.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        // A key with a JSON escape in it.
         compact
             .replace("resource_changes", "resource\\u005fchanges")
             .into(),
         pretty.into(),
     ];
     for bytes in variants {
-        for size in [1, 7, 64, 100, 10_000] {
-            assert_eq!(describe(SlowPipe(&bytes, size)), expected);
+        for chunk_size in [1, 7, 64, 100, 10_000] {
+            assert_eq!(
+                describe(SlowPipe {
+                    bytes: &bytes,
+                    chunk_size
+                }),
+                expected
+            );
         }
     }
 }
 
 #[test]
-fn a_plan_that_is_cut_anywhere_is_refused() {
+fn plan_cut_off_at_any_byte_is_reported_as_truncated() {
     let text = plan(2).to_string();
     for length in 1..text.len() {
         let error = read(&text.as_bytes()[..length]).unwrap_err();
@@ -108,6 +126,8 @@ fn a_plan_that_is_cut_anywhere_is_refused() {
     }
 }
 
+/// Overwrites each punctuation character in turn. The plan must either still list its deletion, or
+/// be rejected with an error that quotes no secret.
 #[test]
 fn a_stray_bracket_or_quote_never_hides_a_change() {
     let text = plan(1).to_string().into_bytes();
@@ -147,6 +167,7 @@ fn malformed_entries_are_refused() {
         *json.pointer_mut(pointer).unwrap() = value;
         assert!(read(json.to_string().as_bytes()).is_err(), "{pointer}");
     }
+    // Excessive nesting is an error rather than a stack overflow.
     let deep = r#"{"configuration":"#.to_owned() + &r#"{"module":"#.repeat(100_000);
     assert!(read(deep.as_bytes()).is_err());
 }
@@ -163,6 +184,7 @@ fn error_reports_the_byte_offset_of_unexpected_content() {
               "format_version": "1.2",
               "resource_changes": [7]}"#},
     ] {
+        // The `7` is the unexpected content.
         let byte = text.find('7').unwrap();
         assert_eq!(
             read(text.as_bytes()).unwrap_err().to_string(),
@@ -176,6 +198,7 @@ fn deletion_is_read_even_if_the_plan_has_no_prior_state() {
     let mut json = plan(2);
     json["prior_state"].take();
     let (state, plan) = read(json.to_string().as_bytes()).unwrap();
+    // The deleted queue's row is rebuilt from the change's `before` object.
     assert_eq!((state.rows.len(), plan.changes[0].row), (1, Some(0)));
 }
 
@@ -191,6 +214,7 @@ fn plan_reader_and_state_reader_agree_on_the_prior_state_of_real_plans() {
     ] {
         let path = paths::repository().join(format!("tests/data/cases/plans/{case}/plan.json"));
         let mut json: Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+        // Add our identity tag with a JSON escape in its key, which both readers have to decode.
         let first = &mut json["prior_state"]["values"]["root_module"]["resources"][0];
         first["values"]["tags"] = json!({ "a": "b", "gantrycd:resource-identity": "c" });
         let text = json.to_string().replace("gantrycd:", "gantrycd\\u003a");

@@ -4,7 +4,8 @@
 use gantrycd_inputs::state::read;
 use indoc::formatdoc;
 
-/// Returns the JSON of a state whose ARN is `text`, which is inserted without escaping.
+/// Returns the JSON of a state with `text`, unescaped, in an attribute that we keep (`arn`) and in
+/// one that we skip (`other`).
 fn state(text: &str) -> String {
     formatdoc! {r#"
         {{"version": 4, "resources": [{{"mode": "managed", "type": "aws_vpc", "name": "v",
@@ -13,6 +14,7 @@ fn state(text: &str) -> String {
 
 #[test]
 fn only_unpaired_surrogates_are_replaced() {
+    // A lone high surrogate, a lone low one, a valid pair, and an escaped backslash before `ud800`.
     let state = read(state(r"\ud800 \uDC00 \ud83d\ude00 \\ud800").as_bytes()).unwrap();
     let arn = state.rows.unpack_all()[0].row.attributes.arn.as_deref();
     assert_eq!(arn, Some("\u{fffd} \u{fffd} \u{1f600} \\ud800"));

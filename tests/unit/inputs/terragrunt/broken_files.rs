@@ -1,8 +1,12 @@
 //! Tests that syntax errors in Terragrunt's files are reported, just like those in `.tf` files.
+//!
+//! In a fixture, `#- path` starts a file, and `^^^ code` expects a finding on the line above,
+//! optionally with a severity before the code. Any finding that is not marked fails the test.
 
 use gantrycd_support::fixture::check;
 use indoc::indoc;
 
+/// A block with a syntax error, and the mark that expects it to be reported.
 const BROKEN: &str = indoc! {"
     locals {
       a = )
@@ -11,17 +15,22 @@ const BROKEN: &str = indoc! {"
 "};
 
 #[test]
-fn each_file_that_terragrunt_parses_is_checked() {
+fn syntax_error_is_reported_in_every_file_that_terragrunt_parses() {
     let unit = indoc! {"
         #- a/main.tf
         locals {}
         #- a/terragrunt.hcl
     "};
-    // Each case ends in the file that `BROKEN` is appended to, starting with `terragrunt.hcl`
-    // itself.
+    // Each case continues `a/terragrunt.hcl`, and may start another file. `BROKEN` is appended to
+    // whichever file comes last.
     for before in [
+        // The unit's own file.
         "",
-        "include { path = \"../root.hcl\" }\n#- root.hcl\n",
+        // Files that the unit includes or reads, even hidden ones.
+        indoc! {r#"
+            include { path = "../root.hcl" }
+            #- root.hcl
+        "#},
         indoc! {r#"
             include { path = "../.common.hcl" }
             #- .common.hcl
@@ -30,6 +39,7 @@ fn each_file_that_terragrunt_parses_is_checked() {
             locals { a = read_terragrunt_config("../env.hcl") }
             #- env.hcl
         "#},
+        // Files that Terragrunt finds by their name.
         "inputs = values\n#- a/terragrunt.values.hcl\n",
         "#- a/terragrunt.autoinclude.hcl\n",
         "#- terragrunt.stack.hcl\n",
@@ -39,7 +49,7 @@ fn each_file_that_terragrunt_parses_is_checked() {
 }
 
 #[test]
-fn an_unreadable_file_is_reported() {
+fn included_file_in_utf16_is_reported_as_unreadable() {
     check(indoc! {r#"
         #- a/terragrunt.hcl
         include { path = "../root.hcl" }
@@ -49,8 +59,11 @@ fn an_unreadable_file_is_reported() {
     "#});
 }
 
+/// None of the files with `{{` is valid HCL. Terragrunt reads `policy.hcl` as plain text, the
+/// Packer file isn't Terragrunt's, and the last two are templates for `terragrunt scaffold`, as
+/// `.boilerplate` and `boilerplate.yml` show.
 #[test]
-fn other_files_and_templates_are_not_checked() {
+fn unrelated_hcl_files_and_scaffold_templates_report_no_syntax_errors() {
     check(indoc! {r#"
         #- a/main.tf
         locals {}

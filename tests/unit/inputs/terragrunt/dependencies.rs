@@ -1,4 +1,9 @@
 //! Tests for `dependency` blocks, which make one Terragrunt unit a consumer of another's outputs.
+//!
+//! Removing an output that is still read causes `breaks-reader` in the upstream unit and
+//! `missing-output` in the downstream one. In a fixture, `#- path` starts a file, the state line
+//! `output.NAME` records an output, `$0` is the cursor, and `^^^ code: text` expects a finding on
+//! the line above whose message contains `text`.
 
 use gantrycd_support::fixture::{Fixture, check, describe_targets};
 use indoc::{formatdoc, indoc};
@@ -41,7 +46,7 @@ fn codes(text: &str) -> Vec<&'static str> {
 
 /// Returns the unit `app`, which depends on `network`. `arguments` go in its `dependency` block,
 /// and `value` is the expression for its input.
-fn reader(arguments: &str, value: &str) -> String {
+fn app_unit(arguments: &str, value: &str) -> String {
     formatdoc! {r#"
         #- app/terragrunt.hcl
         dependency "net" {{
@@ -54,9 +59,9 @@ fn reader(arguments: &str, value: &str) -> String {
 
 #[test]
 fn a_removed_output_breaks_the_unit_that_reads_it() {
-    let owner = network_with_finding("error breaks-reader: breaks stack `app`");
+    let network = network_with_finding("error breaks-reader: breaks stack `app`");
     check(&formatdoc! {r#"
-        {owner}{NETWORK_STATE}#- app/terragrunt.hcl
+        {network}{NETWORK_STATE}#- app/terragrunt.hcl
         dependency "net" {{
           config_path = "../network"
         }}
@@ -65,7 +70,8 @@ fn a_removed_output_breaks_the_unit_that_reads_it() {
     "#});
 }
 
-/// A removed output produces two findings, one in each unit.
+/// Each case is the extra arguments of the `dependency` block, the expression that reads the
+/// removed output, and whether the removal is reported.
 #[test]
 fn removed_output_is_not_reported_if_a_fallback_or_mock_covers_the_apply() {
     let read = "dependency.net.outputs.vpc_id";
@@ -74,38 +80,43 @@ fn removed_output_is_not_reported_if_a_fallback_or_mock_covers_the_apply() {
     let only_plan = format!(r#"{merged}mock_outputs_allowed_terraform_commands = ["plan"]"#);
     for (arguments, value, is_reported) in [
         ("", r#"dependency.net.outputs["vpc_id"]"#, true),
+        // The expression has a fallback, or never evaluates the reference.
         ("", &format!(r#"try({read}, "")"#), false),
         ("", &format!(r#"true ? "" : {read}"#), false),
         ("", r#"lookup(dependency.net.outputs, "vpc_id", "")"#, false),
+        // Terragrunt doesn't fetch the outputs at all.
         ("skip_outputs = true", read, false),
         ("enabled = false", read, false),
+        // The dependency may be enabled.
         (r#"enabled = get_env("A") == """#, read, true),
         // By default, Terragrunt only uses mocks if the state has no outputs at all.
         (mock, read, true),
+        // Merged mocks fill in single outputs, provided that they have this one and apply to
+        // `apply`.
         (&merged, read, false),
         (&merged.replace("vpc_id", "other"), read, true),
         (&only_plan, read, true),
     ] {
-        let found = codes(&[NETWORK, NETWORK_STATE, &reader(arguments, value)].concat());
-        assert_eq!(
-            found.len(),
-            2 * usize::from(is_reported),
-            "{arguments} {value}"
-        );
+        let found = codes(&[NETWORK, NETWORK_STATE, &app_unit(arguments, value)].concat());
+        // There is one finding in each unit.
+        let expected_count = if is_reported { 2 } else { 0 };
+        assert_eq!(found.len(), expected_count, "{arguments} {value}");
     }
+    // If the apply leaves `network` with no outputs at all, even an unmerged mock is used.
     let without_outputs = NETWORK.replace(r#"output "subnet_id""#, "locals");
-    assert!(codes(&[&without_outputs, NETWORK_STATE, &reader(mock, read)].concat()).is_empty());
+    assert!(codes(&[&without_outputs, NETWORK_STATE, &app_unit(mock, read)].concat()).is_empty());
 }
 
 #[test]
-fn output_read_under_an_unknown_condition_warns_only_if_it_is_being_removed() {
-    let reader = reader(
+fn conditionally_read_output_warns_only_if_the_next_apply_removes_it() {
+    let app = app_unit(
         "",
         r#"get_env("A") == "" ? dependency.net.outputs.vpc_id : """#,
     );
-    assert!(codes(&[NETWORK, &reader].concat()).is_empty());
-    let owner = network_with_finding("warning breaks-reader: may break stack `app`");
-    check(&[&owner, NETWORK_STATE, &reader].concat());
+    // Without state, nothing shows that the output ever existed, so the branch may be unused.
+    assert!(codes(&[NETWORK, &app].concat()).is_empty());
+    let network = network_with_finding("warning breaks-reader: may break stack `app`");
+    check(&[&network, NETWORK_STATE, &app].concat());
 }
 
 #[test]
@@ -114,20 +125,23 @@ fn missing_output_is_not_reported_if_the_upstream_module_is_not_downloaded() {
         "../modules/network",
         "tfr:///shop/network/aws?version=1.0.0",
     );
-    let reader = reader("", "dependency.net.outputs.vpc_id");
-    assert_eq!(codes(&[NETWORK, &reader].concat()), ["missing-output"]);
-    assert!(codes(&[remote, reader].concat()).is_empty());
+    let app = app_unit("", "dependency.net.outputs.vpc_id");
+    // With the local module, we can see that `vpc_id` is missing.
+    assert_eq!(codes(&[NETWORK, &app].concat()), ["missing-output"]);
+    assert!(codes(&[remote, app].concat()).is_empty());
 }
 
 #[test]
 fn cycle_of_dependency_blocks_is_reported_in_both_units() {
-    let back = NETWORK.replace(
+    // Append a dependency on `app` to `network/terragrunt.hcl`.
+    let network = NETWORK.replace(
         "#- app/main.tf",
         "dependencies { paths = [\"../app\"] }\n#- app/main.tf",
     );
-    let text = [back, reader("", "1")].concat();
+    let text = [network, app_unit("", "1")].concat();
     assert_eq!(codes(&text), ["dependency-cycle"; 2]);
     let snapshot = Fixture::new(&text).snapshot();
+    // Neither unit reads an output, so both dependencies are merely declared.
     assert_eq!(
         Vec::from_iter(snapshot.dependencies().map(|it| it.kind())),
         ["declared"; 2]
@@ -136,15 +150,16 @@ fn cycle_of_dependency_blocks_is_reported_in_both_units() {
 
 #[test]
 fn go_to_definition_jumps_to_the_upstream_output_or_unit() {
+    // Returns each target as `path:line text`.
     let definition = |text: &str| {
         let fixture = Fixture::new(&[NETWORK, text].concat());
         let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
         let definition = gantrycd_views::ide::definition(&snapshot, &path, offset).unwrap();
         describe_targets(&snapshot, &definition.targets)
     };
-    let output = definition(&reader("", "dependency.net.outputs.sub$0net_id"));
+    let output = definition(&app_unit("", "dependency.net.outputs.sub$0net_id"));
     assert_eq!(output, [r#"modules/network/main.tf:1 output "subnet_id""#]);
-    let unit = definition(&reader("", "1").replace("dependency \"n", "dependency \"n$0"));
+    let unit = definition(&app_unit("", "1").replace("dependency \"n", "dependency \"n$0"));
     assert_eq!(unit, ["network/terragrunt.hcl:2 ../modules/network"]);
 }
 
@@ -156,8 +171,9 @@ fn terraform_remote_state_finds_a_unit_by_its_remote_state_block() {
           config = { bucket = "states", key = "net" }
         }
     "#};
-    let owner = NETWORK.replace("#- app/main.tf", &format!("{backend}#- app/main.tf"));
-    let reader = indoc! {r#"
+    let network = NETWORK.replace("#- app/main.tf", &format!("{backend}#- app/main.tf"));
+    // This continues `app/main.tf`, so `app` is a plain Terraform stack here.
+    let app = indoc! {r#"
         terraform {
           backend "s3" {}
         }
@@ -166,7 +182,7 @@ fn terraform_remote_state_finds_a_unit_by_its_remote_state_block() {
           config = { bucket = "states", key = "net" }
         }
     "#};
-    let snapshot = Fixture::new(&[&owner, reader].concat()).snapshot();
+    let snapshot = Fixture::new(&[&network, app].concat()).snapshot();
     assert_eq!(
         Vec::from_iter(snapshot.dependencies().map(|it| it.kind())),
         ["remote-state"]

@@ -1,5 +1,8 @@
 //! Tests that the copies in Terragrunt's `download_dir` aren't mistaken for units, but are used as
 //! the source of remote modules.
+//!
+//! In a fixture, `#- path` starts a file, and the state line `aws_vpc.v id=x` is a VPC with the
+//! identity tag `x`. A `UnitGap` is the reason why a unit can't be fully evaluated.
 
 use std::fs;
 
@@ -8,7 +11,7 @@ use gantrycd_inputs::project::is_editable;
 use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_plan::Action;
 use gantrycd_support::fixture::Fixture;
-use indoc::formatdoc;
+use indoc::{formatdoc, indoc};
 
 #[test]
 fn downloaded_copy_of_a_unit_is_not_a_stack() {
@@ -21,7 +24,8 @@ fn downloaded_copy_of_a_unit_is_not_a_stack() {
             aws_vpc.v id=x
         "#}
     };
-    // This file marks `.cache/x/y` and everything below it as a download.
+    // This file marks `.cache/x/y` and everything below it as a download. `.cache/x/yz` merely
+    // starts with the same characters, so it stays a stack.
     let marker = "#- .cache/x/y/.terragrunt-source-version\n";
     let text = ["a", ".cache/x/y", ".cache/x/y/sub", ".cache/x/yz"]
         .map(unit)
@@ -31,20 +35,25 @@ fn downloaded_copy_of_a_unit_is_not_a_stack() {
     assert_eq!(Vec::from_iter(names), [".cache/x/yz", "a"]);
 }
 
-/// Each case is the `download_dir` of unit `a`, the unit that the download belongs to, and the
-/// outcome: why `a` can't be evaluated, if so, and the predicted action. The downloaded module no
-/// longer declares the VPC, so finding it predicts a destroy.
+/// Each case is the `download_dir` of unit `a`, the unit that the copy in `.cache` was downloaded
+/// for, and the expected gap and action. The downloaded module no longer declares the VPC in the
+/// state, so a destroy is predicted if the module is found.
 #[test]
 fn a_remote_module_is_found_in_the_download_directory_of_its_unit() {
     let found = (None, Action::Destroy);
     let missing = (Some(UnitGap::NotDownloaded), Action::Unknown);
     let unknown = (Some(UnitGap::UnknownDownloadDirectory), Action::Unknown);
-    let variable = "\"/other\"\n#- gantrycd.hcl\nenvironment = { TG_DOWNLOAD_DIR = \"../.cache\" }";
-    for (directory, owner, expected) in [
+    let overridden_by_environment = indoc! {r#"
+        "/other"
+        #- gantrycd.hcl
+        environment = { TG_DOWNLOAD_DIR = "../.cache" }"#};
+    for (directory, downloaded_for, expected) in [
         ("\"${get_repo_root()}/.cache\"", "a", found),
         ("\"${get_repo_root()}/.cache\"", "b", missing),
-        (variable, "a", found),
+        (overridden_by_environment, "a", found),
+        // An empty string selects the default, `.terragrunt-cache`.
         ("\"\"", "a", missing),
+        // The directory is outside the repository, or can't be evaluated.
         ("\"/other\"", "a", unknown),
         (r#"get_env("CACHE")"#, "a", unknown),
     ] {
@@ -57,7 +66,7 @@ fn a_remote_module_is_found_in_the_download_directory_of_its_unit() {
             download_dir = {directory}
         "#});
         // Terragrunt downloads to a path made of the hashes of the unit's directory and its source.
-        let unit = hash_text(fixture.path(owner).to_str().unwrap());
+        let unit = hash_text(fixture.path(downloaded_for).to_str().unwrap());
         let copy = fixture.path(&format!(".cache/{unit}/{}", hash_text("source")));
         fs::create_dir_all(copy.join("inner")).unwrap();
         for (name, text) in [
@@ -71,16 +80,18 @@ fn a_remote_module_is_found_in_the_download_directory_of_its_unit() {
         let stack = snapshot.stacks.plan(snapshot.stack_id("a").unwrap());
         let gap = stack.unit.as_ref().unwrap().gap;
         assert_eq!((gap, stack.rows[0].change.action), expected, "{directory}");
+        // A downloaded file isn't the user's to edit.
         assert!(!is_editable(&copy.join("main.tf")));
     }
 }
 
-/// A download lives in two directly nested directories named by hashes. `name` is merely as long as
-/// a hash, and the real hashes aren't adjacent.
+/// A download is recognized by two consecutive directories whose names are hashes.
 #[test]
 fn paths_that_only_resemble_download_directories_stay_editable() {
+    // This name is as long as a hash, but is not one.
     let name = "customer-portal-eu-west-1-0";
     assert!(is_editable(format!("/{name}/{name}/main.tf").as_ref()));
+    // These are real hashes, but another directory separates them.
     assert!(is_editable(
         format!("/{0}/a/{0}/main.tf", hash_text("")).as_ref()
     ));

@@ -1,4 +1,8 @@
 //! Tests for editing Terragrunt units: incremental updates, completion and hover.
+//!
+//! In a fixture, `#- path` starts a file and `$0` is the cursor. A state file lists one resource
+//! instance (with its attributes) or one output per line. The realm tag tells apart objects with
+//! equal IDs, and is malformed if it contains a slash or a space.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -65,33 +69,40 @@ const WORKSPACE: &str = indoc! {r#"
     inputs = { name = "b", arn = dependency.a.outputs.arn }
 "#};
 
+/// Applies a series of edits. After each one, the incrementally updated findings must equal those
+/// of an analysis from scratch.
 #[test]
 fn incremental_updates_match_a_fresh_analysis() {
     let fixture = Fixture::new(WORKSPACE);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Settings::default();
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
-    let unit = indoc! {r#"
+    let new_unit = indoc! {r#"
         include { path = find_in_parent_folders("root.hcl") }
         terraform { source = "../../modules/bucket" }
         inputs = { name = "b" }
     "#};
-    let stack = indoc! {r#"
+    let stack_file = indoc! {r#"
         unit "d" {
           source = "../live/c"
           path = "../d"
         }
     "#};
-    // The edits accumulate. Each names a file, the text to replace, its replacement, whether the
-    // file is saved, and the number of findings afterwards.
+    // The edits accumulate. Each case is a file, the text to replace (empty for a new file), its
+    // replacement, whether the editor has saved the file, and the number of findings afterwards.
     for (name, old, new, is_saved, count) in [
+        // The realm becomes malformed, and then its finding moves down two lines.
         ("env.hcl", "live", "a/b", false, 1),
         ("root.hcl", "locals {", "\n\nlocals {", false, 1),
+        // A nearer `env.hcl` hides the one with the malformed name.
         ("live/env.hcl", "", r#"locals { name = "nearer" }"#, true, 0),
+        // A file read with `file()` breaks the realm, and is restored.
         ("team.txt", "shop", "a b", true, 1),
         ("team.txt", "a b", "shop", true, 0),
-        ("live/c/terragrunt.hcl", "", unit, true, 1),
+        // A new unit duplicates the bucket of `live/b`, until it picks another name.
+        ("live/c/terragrunt.hcl", "", new_unit, true, 1),
         ("live/c/terragrunt.hcl", "\"b\"", "\"c\"", false, 0),
+        // The output that `live/b` reads is removed, and then declared again in the unit itself.
         (
             "modules/bucket/main.tf",
             r#"output "arn""#,
@@ -108,6 +119,8 @@ fn incremental_updates_match_a_fresh_analysis() {
         ),
         (
             "root.hcl",
+            // All three units use the same state key, which then becomes unknown, and then known
+            // again.
             "path_relative_to_include()",
             "\"one\"",
             false,
@@ -121,10 +134,13 @@ fn incremental_updates_match_a_fresh_analysis() {
             true,
             3,
         ),
-        ("live/terragrunt.stack.hcl", "", stack, true, 3),
+        // A stack file appears.
+        ("live/terragrunt.stack.hcl", "", stack_file, true, 3),
+        // Syntax errors come and go in the files that the units read.
         ("root.hcl", "inputs = {", "inputs = {{", false, 1),
         ("root.hcl", "inputs = {{", "inputs = {", false, 3),
         ("live/env.hcl", "\"nearer\"", "", false, 4),
+        // `env.hcl` is no longer read.
         ("root.hcl", "read_terragrunt_config", "upper", false, 0),
     ] {
         let path = fixture.path(name);
@@ -147,33 +163,38 @@ fn incremental_updates_match_a_fresh_analysis() {
             fresh,
             "{name}: {new}"
         );
+        // The count leaves out `lonely-realm`, a hint about realms that look like typos.
         let problems = fresh.iter().filter(|it| it.code != "lonely-realm");
         assert_eq!(problems.count(), count, "{name}: {new}: {fresh:#?}");
     }
 }
 
 #[test]
-fn an_edit_of_one_unit_plans_only_that_unit_again() {
+fn editing_one_unit_reanalyzes_only_that_unit() {
     let fixture = Fixture::new(WORKSPACE);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     analyzer.update(&mut workspace);
     let path = fixture.path("live/b/terragrunt.hcl");
     let text = fs::read_to_string(&path).unwrap() + "\n";
     workspace.open_document(&path, Source::new(&text));
-    let stacks = analyzer.update(&mut workspace).1.stacks;
+    let (_, diff) = analyzer.update(&mut workspace);
     assert_eq!(
-        Vec::from_iter(stacks.iter().map(|it| it.name())),
+        Vec::from_iter(diff.stacks.iter().map(|it| it.name())),
         ["live/b"]
     );
+    // Reloading unchanged files affects no unit.
     workspace.reload();
-    assert!(analyzer.update(&mut workspace).1.stacks.is_empty());
+    let (_, diff) = analyzer.update(&mut workspace);
+    assert!(diff.stacks.is_empty());
 }
 
-/// Each case is the text to replace, its replacement with the cursor, and the number of
-/// completions. A resource's tags offer the identity and realm keys, and default tags only one.
+/// Each case is the text to replace in [`WORKSPACE`], its replacement, and the number of
+/// completions at the cursor.
 #[test]
 fn tag_keys_are_completed_only_in_maps_that_end_up_as_resource_tags() {
     for (old, new, count) in [
+        // These maps reach the bucket's tags, so both the identity key and the realm key are
+        // offered.
         (r#"{ name = "a" }"#, "{ tags = { gan$0 } }", 2),
         (
             "{ Team = local.team }",
@@ -183,7 +204,9 @@ fn tag_keys_are_completed_only_in_maps_that_end_up_as_resource_tags() {
                 }"#},
             2,
         ),
+        // In the provider's default tags, only one key is offered.
         ("# in the heredoc", "\"gan$0\"", 1),
+        // These maps never reach any tags.
         (r#"{ name = "a" }"#, "{ other = { gan$0 } }", 0),
         (r#"{ name = "live" }"#, "{ tags = { gan$0 } }", 0),
         (r#"region = "${get_env("REGION")}""#, "x = { gan$0 }", 0),
@@ -199,7 +222,10 @@ fn tag_keys_are_completed_only_in_maps_that_end_up_as_resource_tags() {
 #[test]
 fn the_outputs_of_a_dependency_are_completed() {
     let found = completions(&WORKSPACE.replace("outputs.arn }", "outputs.$0 }"));
-    assert_eq!(Vec::from_iter(found.iter().map(|it| &*it.0)), ["arn"]);
+    assert_eq!(
+        Vec::from_iter(found.iter().map(|(name, _)| &**name)),
+        ["arn"]
+    );
 }
 
 #[test]
@@ -210,6 +236,7 @@ fn hover_on_the_terraform_block_lists_the_objects_of_the_unit() {
         markdown.contains("live/a") && markdown.contains("arn:aws:s3:::a"),
         "{markdown}"
     );
+    // For a remote module, the hover explains why it can't be analyzed.
     let remote = text.replacen("../../modules/bucket", "tfr:///a/b/aws", 1);
     assert!(hover(&remote).unwrap().contains("hasn't been downloaded"));
 }

@@ -1,6 +1,10 @@
 //! Tests that findings in Terragrunt units point at the source that the user wrote rather than at
-//! generated code, and are only reported when proven. Most tests provoke a finding with a realm tag
-//! that contains `/`, which isn't allowed.
+//! generated code, and are only reported when proven. Most tests provoke a finding by putting a `/`
+//! in the realm tag (which tells apart objects with equal IDs), where it isn't allowed.
+//!
+//! In a fixture, `#- path` starts a file, `$0` is the cursor, and `^^^ code: text` expects a
+//! finding on the line above whose message contains `text`. Any finding that is not marked fails
+//! the test.
 
 use gantrycd_support::fixture::{Fixture, actions, check, check_action};
 use indoc::{formatdoc, indoc};
@@ -17,6 +21,7 @@ const QUEUE: &str = indoc! {r#"
     }
 "#};
 
+/// Two units that each declare a queue and include `root.hcl`, which the tests supply.
 const TWO_UNITS: &str = indoc! {r#"
     #- live/orders/terragrunt.hcl
     include "root" {
@@ -88,7 +93,8 @@ fn finding_in_a_shared_heredoc_is_reported_once_for_all_units() {
 }
 
 #[test]
-fn interpolated_realm_is_reported_at_its_literal_or_else_at_the_whole_string() {
+fn interpolated_realm_is_reported_where_its_value_is_assembled() {
+    // The value comes from a single literal, so the finding points there.
     let locals = indoc! {r#"
         locals {
           realm = "team/a"
@@ -96,6 +102,7 @@ fn interpolated_realm_is_reported_at_its_literal_or_else_at_the_whole_string() {
         }"#};
     let tags = "\n\"gantrycd:resource-identity-realm\" = \"${local.realm}\"";
     check(&with_provider(locals, tags));
+    // The value has several parts, so the finding covers the whole string.
     let tags = r#"
           "gantrycd:resource-identity-realm" = "${local.team}/${ local.team }"
                                                 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ malformed-realm: "a/a""#;
@@ -139,17 +146,19 @@ fn finding_in_generated_code_points_to_its_template_file_or_string() {
     "#});
 }
 
-/// Each `piece` is a line that follows the malformed realm tag. If it could add a key, it might
-/// override that tag.
+/// Each case is a line that follows the malformed realm tag in the generated map, and whether that
+/// tag is still reported. `get_env` returns an unknown value.
 #[test]
 fn unknown_interpolation_suppresses_a_finding_only_if_it_may_change_the_tag() {
     let realm = "\n\"gantrycd:resource-identity-realm\" = \"a/b\"\n";
-    for (piece, is_reported) in [
+    for (next_line, is_reported) in [
+        // The unknown text is confined to the value of another tag, or to a comment.
         (r#"Team = "x-${get_env("A")}""#, true),
         (r#"Team = ${get_env("A")}"#, true),
         (r#"Team = join("", [${get_env("A")}])"#, true),
         (r#"Team = "%{ if get_env("A") == "" }a%{ endif }""#, true),
         (r#"# ${get_env("A")}"#, true),
+        // The unknown text could add a key, which might override the realm tag.
         (r#"${get_env("A")}"#, false),
         (r#"Team${get_env("A")} = "a""#, false),
         (
@@ -157,19 +166,22 @@ fn unknown_interpolation_suppresses_a_finding_only_if_it_may_change_the_tag() {
             false,
         ),
     ] {
-        // The mark sits under `a/b`.
-        let mark = format!("{}^^^ malformed-realm\n", " ".repeat(38));
+        let column = r#""gantrycd:resource-identity-realm" = ""#.len();
+        let mark = format!("{:column$}^^^ malformed-realm\n", "");
         let mark = if is_reported { &mark } else { "" };
-        check(&with_provider("", &format!("{realm}{mark}{piece}")));
+        check(&with_provider("", &format!("{realm}{mark}{next_line}")));
     }
-    let realm = "\n\"gantrycd:resource-identity-realm\" = \"a/${get_env(\"A\")}\"";
-    // This mark spans the whole string. The known `/` makes it malformed whatever follows.
-    let mark = format!("\n{}{} malformed-realm", " ".repeat(37), "^".repeat(19));
-    check(&with_provider("", &format!("{realm}{mark}")));
-    check(&with_provider("", &realm.replace("a/", "a-")));
+    // In the realm itself, the known `/` makes it malformed whatever follows.
+    let with_slash = r#"
+          "gantrycd:resource-identity-realm" = "a/${get_env("A")}"
+                                               ^^^^^^^^^^^^^^^^^^^ malformed-realm"#;
+    check(&with_provider("", with_slash));
+    let with_hyphen = r#"
+          "gantrycd:resource-identity-realm" = "a-${get_env("A")}""#;
+    check(&with_provider("", with_hyphen));
 }
 
-/// The absolute path depends on the machine, so it must not appear in a finding.
+/// The path contains slashes, but it depends on the machine, so it must not appear in a finding.
 #[test]
 fn realm_from_get_terragrunt_dir_is_not_reported() {
     let tags = "\n\"gantrycd:resource-identity-realm\" = \"${get_terragrunt_dir()}\"";
@@ -196,17 +208,21 @@ fn quick_fix_edits_the_realm_inside_the_heredoc() {
     let line = |realm: &str| format!("\n\"gantrycd:resource-identity-realm\" = \"{realm}\"");
     let before = with_provider("", &line("te$0am/a"));
     let after = with_provider("", &line("team-a"));
+    // `check_action` only compares the edited file.
     let after = after.split("#- root.hcl\n").nth(1).unwrap();
     check_action(
         &before,
         r#"Change the realm to "team-a" in both stacks that use it"#,
         after,
     );
+    // No other quick fix is offered.
     assert_eq!(actions(&before).len(), 1);
 }
 
+/// Both states contain the same bucket. The module's code isn't in the repository, so each finding
+/// points at the line through which the unit gets that module.
 #[test]
-fn finding_in_a_remote_module_is_reported_at_the_source_or_include() {
+fn finding_in_a_remote_module_points_at_the_source_argument_or_include_path() {
     check(indoc! {r#"
         #- prod/uploads/terragrunt.hcl
         terraform {
@@ -280,9 +296,9 @@ fn get_env_reads_the_environment_setting() {
 #[test]
 fn units_with_the_same_state_key_but_different_inputs_report_shared_state() {
     for source in ["../modules/queue", "tfr:///shop/queue/aws?version=1.0.0"] {
-        // Counts the `shared-state` findings, given the state key and realm of unit `b`. Unit `a`
-        // uses `a` for both.
-        let codes = |other_key: &str, other_realm: &str| {
+        // Counts the `shared-state` findings, given the state key and the `realm` input of unit
+        // `b`. Unit `a` uses "a" for both.
+        let count_findings = |other_key: &str, other_realm: &str| {
             let unit = |name: &str, key: &str, realm: &str| {
                 formatdoc! {r#"
                     #- {name}/terragrunt.hcl
@@ -307,10 +323,11 @@ fn units_with_the_same_state_key_but_different_inputs_report_shared_state() {
                 .filter(|it| it.code == "shared-state")
                 .count()
         };
-        assert_eq!(
-            [codes("a", "b"), codes("b", "b"), codes("a", "a")],
-            [2, 0, 0],
-            "{source}"
-        );
+        // The same key with different inputs is reported in both units.
+        assert_eq!(count_findings("a", "b"), 2, "{source}");
+        // The keys differ.
+        assert_eq!(count_findings("b", "b"), 0, "{source}");
+        // Identical units would apply the same configuration.
+        assert_eq!(count_findings("a", "a"), 0, "{source}");
     }
 }

@@ -1,5 +1,9 @@
-//! Tests that a Terragrunt input only proves that an object will be destroyed if nothing, such as a
-//! feature flag or an environment variable, can override it.
+//! Tests that a value in Terragrunt's `inputs` only proves that an object will be destroyed if
+//! nothing, such as a feature flag or an environment variable, can override it. Otherwise the
+//! predicted action is `Unknown`.
+//!
+//! In a fixture, `#- path` starts a file, a state file lists one resource instance per line, and
+//! `^^^ code` expects a finding on the line above.
 
 use gantrycd_plan::Action;
 use gantrycd_support::fixture::{Fixture, check};
@@ -14,7 +18,9 @@ const MODULE: &str = indoc! {r#"
     aws_s3_bucket.b[0] arn=arn:aws:s3:::files
 "#};
 
+/// Inputs that destroy the bucket, unless something overrides them.
 const OFF: &str = "inputs = { is_on = false }\n";
+/// A feature flag that is off by default. `terragrunt --feature` can turn it on.
 const FEATURE: &str = "feature \"q\" { default = false }\n";
 
 /// Checks the predicted action for the bucket. `blocks` goes inside the unit's `terraform` block.
@@ -39,6 +45,7 @@ fn settings(environment: &str) -> String {
     format!("\n#- gantrycd.hcl\nenvironment = {{ {environment} }}\n")
 }
 
+/// Each case passes the flag to `is_on` by a different route.
 #[test]
 fn feature_flag_default_never_proves_a_destroy() {
     for rest in [
@@ -60,27 +67,33 @@ fn feature_flag_default_never_proves_a_destroy() {
     ] {
         assert_action("", &format!("{FEATURE}{rest}"), Action::Unknown);
     }
-    let option = indoc! {r#"
+    let command_line_option = indoc! {r#"
         extra_arguments "a" {
           commands = ["apply"]
           arguments = ["-var=is_on=${feature.q.value}"]
         }"#};
-    assert_action(option, FEATURE, Action::Unknown);
+    assert_action(command_line_option, FEATURE, Action::Unknown);
     // The destroy is still predicted if the flag can't affect `is_on`.
     let other_input = "inputs = { is_on = false, other = feature.q.value }";
     assert_action("", &format!("{FEATURE}{other_input}"), Action::Destroy);
-    let stronger_file = indoc! {"
+    let overriding_tfvars = indoc! {"
         inputs = { is_on = feature.q.value }
         #- live/a/terraform.tfvars
         is_on = false"};
-    assert_action("", &format!("{FEATURE}{stronger_file}"), Action::Destroy);
+    assert_action(
+        "",
+        &format!("{FEATURE}{overriding_tfvars}"),
+        Action::Destroy,
+    );
 }
 
 #[test]
-fn tg_feature_variable_makes_a_feature_flag_known() {
+fn tg_feature_environment_variable_sets_the_feature_flag() {
     for (list, expected) in [
         ("q=true", Action::Keep),
+        // The last value wins, and `F` means false.
         ("q=true, q = F", Action::Destroy),
+        // The flag isn't listed, or its value isn't a boolean.
         ("other=false", Action::Unknown),
         ("q=perhaps", Action::Unknown),
     ] {
@@ -90,6 +103,8 @@ fn tg_feature_variable_makes_a_feature_flag_known() {
     }
 }
 
+/// A default can't prove a destroy, but it is enough to warn that `a` would create the bucket that
+/// `b` already manages.
 #[test]
 fn feature_flag_default_is_used_to_detect_a_new_duplicate() {
     check(indoc! {r#"
@@ -116,29 +131,46 @@ fn feature_flag_default_is_used_to_detect_a_new_duplicate() {
     "#});
 }
 
+/// Terragrunt merges `terragrunt.autoinclude.hcl` over the configuration file in the same
+/// directory.
 #[test]
 fn an_autoinclude_file_overrides_the_file_beside_it() {
     let on = "locals { on = true }\ninputs = { is_on = local.on }\n";
     let include = "include { path = \"../root.hcl\" }\n";
-    let (own, parent) = (
-        "#- live/a/terragrunt.autoinclude.hcl\n",
-        "#- live/terragrunt.autoinclude.hcl\n",
-    );
+    // Each of these starts a new file. Anything before the first one is in the unit's own file.
+    let unit_autoinclude = "#- live/a/terragrunt.autoinclude.hcl\n";
+    let root_autoinclude = "#- live/terragrunt.autoinclude.hcl\n";
     let root = "#- live/root.hcl\n";
     for (files, expected) in [
-        (vec![OFF, own, on], Action::Keep),
-        (vec![on, own, OFF], Action::Destroy),
-        (vec![OFF, own, "inputs = { other = 1 }"], Action::Destroy),
-        (vec![OFF, own, "inputs = {{"], Action::Unknown),
-        (vec![OFF, parent, on], Action::Destroy),
-        (vec![include, root, OFF, parent, on], Action::Keep),
-        (vec![include, OFF, root, parent, on], Action::Destroy),
-        (vec![include, root, OFF, parent, include], Action::Destroy),
+        // The unit's autoinclude file wins, but only for the inputs that it sets.
+        (vec![OFF, unit_autoinclude, on], Action::Keep),
+        (vec![on, unit_autoinclude, OFF], Action::Destroy),
+        (
+            vec![OFF, unit_autoinclude, "inputs = { other = 1 }"],
+            Action::Destroy,
+        ),
+        // With a syntax error, it might set anything.
+        (vec![OFF, unit_autoinclude, "inputs = {{"], Action::Unknown),
+        // The one in the parent directory only applies through `root.hcl`.
+        (vec![OFF, root_autoinclude, on], Action::Destroy),
+        (vec![include, root, OFF, root_autoinclude, on], Action::Keep),
+        // It doesn't override the unit's own inputs.
+        (
+            vec![include, OFF, root, root_autoinclude, on],
+            Action::Destroy,
+        ),
+        // An `include` block inside it has no effect.
+        (
+            vec![include, root, OFF, root_autoinclude, include],
+            Action::Destroy,
+        ),
     ] {
         assert_action("", &files.concat(), expected);
     }
 }
 
+/// We don't evaluate `terragrunt.autoinclude.stack.hcl`, so we can't tell which units the stack
+/// file generates.
 #[test]
 fn stack_file_with_an_autoinclude_file_is_listed_as_unread() {
     let stack = indoc! {r#"
@@ -152,8 +184,10 @@ fn stack_file_with_an_autoinclude_file_is_listed_as_unread() {
     assert_eq!(Fixture::new(&text).snapshot().unread_stack_files().len(), 1);
 }
 
+/// A unit is *excluded* if Terragrunt may skip it. `enabled` is set either on the `unit` block
+/// itself or on a `stack` block that contains it.
 #[test]
-fn unit_is_marked_excluded_unless_enabled_is_known_to_be_true() {
+fn unit_is_marked_excluded_if_its_enabled_argument_may_be_false() {
     for (enabled, is_excluded) in [("true", false), ("false", true), (r#"get_env("X")"#, true)] {
         for (keyword, source) in [("unit", "unit"), ("stack", "inner")] {
             let text = formatdoc! {r#"
@@ -185,6 +219,7 @@ fn unit_is_marked_excluded_unless_enabled_is_known_to_be_true() {
 #[test]
 fn hook_that_may_download_files_or_edit_state_makes_the_prediction_unknown() {
     for (command, is_harmless) in [
+        // These may download a variable file that overrides the input.
         ("aws s3 cp s3://c/a.auto.tfvars .", false),
         ("aws --profile UNKNOWN s3 sync s3://c .", false),
         ("aws s3api get-object --bucket c --key k out", false),
@@ -195,14 +230,17 @@ fn hook_that_may_download_files_or_edit_state_makes_the_prediction_unknown() {
         ("aws s3 UNKNOWN", false),
         ("az storage blob download-batch -s c -d .", false),
         ("gcloud storage rsync gs://c .", false),
+        // These change the state.
         ("tofu state rm aws_s3_bucket.b", false),
         ("terraform -chdir=. import a.b c", false),
+        // These do neither.
         ("aws sso login --profile UNKNOWN", true),
         ("gcloud auth list", true),
         ("tofu state list", true),
         ("terraform fmt UNKNOWN", true),
         ("tflint --var-file a.tfvars", true),
     ] {
+        // Write the command as an HCL list of strings.
         let words = format!("{:?}", Vec::from_iter(command.split(' ')));
         let words = words.replace("\"UNKNOWN\"", r#"get_env("A")"#);
         let hook = formatdoc! {r#"
@@ -219,11 +257,13 @@ fn hook_that_may_download_files_or_edit_state_makes_the_prediction_unknown() {
     }
 }
 
+/// Each variable is set once in `gantrycd.hcl`, and once in an `extra_arguments` block.
 #[test]
 fn environment_variables_override_inputs_and_sources() {
     for (variable, expected) in [
         (r#"TF_VAR_is_on = "true""#, Action::Keep),
         (r#"TF_VAR_other = "true""#, Action::Destroy),
+        // A `-var` option may override the input, but other options are harmless.
         (r#"TF_CLI_ARGS_apply = "-var is_on=true""#, Action::Unknown),
         (r#"TF_CLI_ARGS = "-no-color""#, Action::Destroy),
     ] {
@@ -235,6 +275,7 @@ fn environment_variables_override_inputs_and_sources() {
             }}"#};
         assert_action(&block, OFF, expected);
     }
+    // `TG_SOURCE` replaces the module.
     let source = settings(r#"TG_SOURCE = "../../other""#);
     assert_action("", &format!("{OFF}{source}"), Action::Unknown);
 }

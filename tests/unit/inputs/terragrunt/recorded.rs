@@ -1,5 +1,10 @@
 //! Compares our evaluation of Terragrunt units with the results recorded from Terragrunt and
-//! OpenTofu in `tests/data/cases/terragrunt`.
+//! OpenTofu in `tests/data/cases/terragrunt`. Every value that we can evaluate must match.
+//!
+//! A case file has a one-line description, the files of a repository, and a `#- RECORDED UNIT`
+//! section of JSON for each unit. That JSON holds the unit's configuration as Terragrunt rendered
+//! it (`render`), its `dependencies`, where each of its `files` came from, and the values of its
+//! `variables` and `outputs`. `refused` holds the error if the unit couldn't be run.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -26,7 +31,9 @@ const UNKNOWN_VALUES: usize = 17;
 /// The running result of comparing our values with the recorded ones.
 #[derive(Default)]
 struct Comparison {
+    /// The number of values that we could evaluate and compare.
     known: usize,
+    /// The paths of the values that we couldn't evaluate.
     unknown: Vec<String>,
     differences: Vec<String>,
 }
@@ -35,6 +42,7 @@ impl Comparison {
     /// Compares two values recursively. `path` names the value in messages.
     fn compare(&mut self, path: &str, ours: Option<&Value>, recorded: &Json) {
         match (ours, recorded) {
+            // A `generate` block's `disable` is recorded even if it has its default value.
             (None, Json::Bool(false)) if path.ends_with(".disable") => {}
             (None, _) => self.differences.push(format!("{path} is missing")),
             (Some(ours), _) if matches!(ours.data, ValueData::Unknown(_)) => {
@@ -42,14 +50,17 @@ impl Comparison {
             }
             (Some(ours), Json::Object(entries)) => {
                 for (key, recorded) in entries {
+                    // If we only know part of the object, a missing key is unknown rather than
+                    // wrong.
                     let unknown = (!ours.is_known()).then(Value::unknown);
                     let ours = ours.entry_value(key).or(unknown.as_ref());
                     self.compare(&format!("{path}.{key}"), ours, recorded);
                 }
-                let is_data = [".inputs", ".variables.", ".outputs."]
+                // In the user's own values, we must not have extra keys either.
+                let is_user_value = [".inputs", ".variables.", ".outputs."]
                     .iter()
                     .any(|it| path.contains(it));
-                if is_data && ours.is_known() && ours.entries().len() != entries.len() {
+                if is_user_value && ours.is_known() && ours.entries().len() != entries.len() {
                     self.differences.push(format!("{path} has other keys"));
                 }
             }
@@ -79,14 +90,14 @@ fn evaluated_units_match_recordings_of_terragrunt_and_opentofu() {
             .unwrap()
             .map(|it| it.unwrap().path()),
     );
-    assert_eq!(cases.len(), 35);
+    assert_eq!(cases.len(), 35, "a case was added or removed");
     let mut comparison = Comparison::default();
     for case in cases {
         let before = comparison.known;
         compare_case(&case, &mut comparison);
         assert!(
             comparison.known > before,
-            "{} proves nothing",
+            "no value in {} could be compared",
             case.display()
         );
     }
@@ -104,8 +115,7 @@ fn evaluated_units_match_recordings_of_terragrunt_and_opentofu() {
     );
 }
 
-/// Compares one case file. After its first line, it holds a fixture and then a `#- RECORDED UNIT`
-/// section of JSON for each unit.
+/// Compares every unit in one case file, and checks that we find no other stacks.
 fn compare_case(case: &Path, comparison: &mut Comparison) {
     let text = fs::read_to_string(case).unwrap();
     let mut parts = text.split_once('\n').unwrap().1.split("#- RECORDED ");
@@ -114,17 +124,18 @@ fn compare_case(case: &Path, comparison: &mut Comparison) {
     let mut expected_stacks = BTreeSet::new();
     let mut stacks = BTreeSet::from_iter(snapshot.stacks.plan_all().map(|it| &*it.name));
     for part in parts {
-        let (name, answer) = part.split_once('\n').unwrap();
-        let answer = answer.replace("$ROOT", snapshot.root.to_str().unwrap());
-        let answer: Json = serde_json::from_str(&answer).unwrap();
+        let (name, recording) = part.split_once('\n').unwrap();
+        let recording = recording.replace("$ROOT", snapshot.root.to_str().unwrap());
+        let recording: Json = serde_json::from_str(&recording).unwrap();
         let path = format!("{} {name}", file_name(case));
         let stack = snapshot
             .stack_id(name)
             .map(|id| &**snapshot.stacks.plan(id));
-        if let Some(render) = answer.get("render") {
+        if let Some(render) = recording.get("render") {
             compare_render(&path, &snapshot, name, render, comparison);
         }
-        if answer.get("refused").is_some() {
+        // A unit that can't be run may or may not be a stack, but must have no findings.
+        if recording.get("refused").is_some() {
             stacks.remove(name);
             let findings = gantrycd_checks::run(&snapshot, &Default::default());
             assert!(
@@ -134,8 +145,8 @@ fn compare_case(case: &Path, comparison: &mut Comparison) {
             continue;
         }
         expected_stacks.insert(name);
-        let stack = stack.unwrap_or_else(|| panic!("{path} is no stack"));
-        compare_stack(&path, &snapshot, stack, &answer, comparison);
+        let stack = stack.unwrap_or_else(|| panic!("{path} is not a stack"));
+        compare_stack(&path, &snapshot, stack, &recording, comparison);
     }
     assert_eq!(stacks, expected_stacks, "{}", case.display());
 }
@@ -152,6 +163,7 @@ fn compare_render(
     let (files, root) = (FileCache::default(), &*snapshot.root);
     let shared = SharedContext::new(root, root, snapshot.settings_files(), &files);
     let directory = gantrycd_base::files::normalize(&root.join(name));
+    // If a stack file generates this unit, find the values and files that it passes in.
     let stack_files = snapshot
         .editable_files()
         .map(|it| &it.path)
@@ -170,6 +182,7 @@ fn compare_render(
         // Terragrunt makes the dependency's path relative. `compare_stack` checks it instead.
         recorded.as_object_mut().unwrap().remove("dependency");
     }
+    // We keep the paths of the `dependencies` block apart from the other sections.
     if let Some(paths) = recorded.as_object_mut().unwrap().remove("dependencies") {
         let lists = sections.dependency_paths.iter();
         let ours = Vec::from_iter(lists.flat_map(|it| it.value.elements()).cloned());
@@ -183,15 +196,16 @@ fn compare_stack(
     path: &str,
     snapshot: &Snapshot,
     stack: &Stack,
-    answer: &Json,
+    recording: &Json,
     comparison: &mut Comparison,
 ) {
     let dependencies = snapshot.dependencies_of(stack.id).iter();
-    let owners = Vec::from_iter(dependencies.map(|it| it.owner.stack.label()));
-    let recorded = answer.get("dependencies").cloned().unwrap_or(json!([]));
-    comparison.compare_json(path, &json!(owners), &recorded);
+    let upstream_stacks = Vec::from_iter(dependencies.map(|it| it.owner.stack.label()));
+    let recorded = recording.get("dependencies").cloned().unwrap_or(json!([]));
+    comparison.compare_json(path, &json!(upstream_stacks), &recorded);
 
     let unit = stack.unit.as_ref().unwrap();
+    // A gap is a reason why we can't evaluate the unit, such as a remote module.
     if unit.gap.is_some() {
         return comparison.unknown.push(format!("{path}: {:?}", unit.gap));
     }
@@ -202,7 +216,8 @@ fn compare_stack(
     let files = unit.module.files.iter().chain(variable_files);
     let files = files.map(|file| (file_name(&file.path), file));
     let files = BTreeMap::from_iter(files);
-    for (name, recorded) in answer["files"].as_object().unwrap() {
+    // Each recorded file must have the same origin for us: a path, or "generated".
+    for (name, recorded) in recording["files"].as_object().unwrap() {
         let origin = match files.get(&**name) {
             Some(file) if snapshot.is_generated_in_memory(&file.path) => "generated".into(),
             // The stack file copies this file from the catalog into the unit's directory.
@@ -210,22 +225,27 @@ fn compare_stack(
                 format!("{}/{name}", stack.name).into()
             }
             Some(file) => snapshot.relative(&file.path),
+            // For `remote_state`, we keep the backend itself rather than the file generated from
+            // it.
             None if unit.backend.is_some() => "generated".into(),
             None => "missing".into(),
         };
         comparison.compare_json(&format!("{path} {name}"), &json!(origin), recorded);
     }
-    let mut read = files
+    // Conversely, every file that we expect OpenTofu to load automatically must be in the
+    // recording.
+    let mut loaded = files
         .keys()
         .filter(|it| !it.ends_with(".tfvars") || it.contains("auto"));
     assert!(
-        read.all(|name| answer["files"].get(name).is_some()),
+        loaded.all(|name| recording["files"].get(name).is_some()),
         "{path}"
     );
 
+    // Evaluate `var.NAME` for each variable, and then each output, in the root module.
     let evaluation = Evaluation::new(stack.tree.as_ref().unwrap(), &stack.input_variables, stack);
     let file = &unit.module.files[0];
-    for (name, recorded) in answer["variables"].as_object().into_iter().flatten() {
+    for (name, recorded) in recording["variables"].as_object().into_iter().flatten() {
         let reference = Source::new(&format!("var.{name}"));
         let reference = parse_expression(&reference, Span::new(0, reference.text().len()));
         let value = reference.into();
@@ -236,7 +256,7 @@ fn compare_stack(
         );
         comparison.compare(&format!("{path}.variables.{name}"), Some(&ours), recorded);
     }
-    for (name, recorded) in answer["outputs"].as_object().into_iter().flatten() {
+    for (name, recorded) in recording["outputs"].as_object().into_iter().flatten() {
         let value = unit
             .module
             .outputs

@@ -1,5 +1,9 @@
 //! Tests which directories in a Terragrunt repository are stacks, which state each one uses, and
 //! what its next apply does.
+//!
+//! In a fixture, `#- path` starts a file, and a state file lists one resource instance per line.
+//! `get_env` stands for any value that we can't evaluate, and a `UnitGap` is the reason why a unit
+//! can't be fully evaluated.
 
 use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_plan::Action;
@@ -20,7 +24,9 @@ const MODULE: &str = indoc! {r#"
     #- modules/bucket/.terraform.lock.hcl
 "#};
 
+/// The state of unit `live/a`, which contains the bucket.
 const STATE: &str = "#- live/a/terraform.tfstate\naws_s3_bucket.b[0] arn=arn:aws:s3:::files\n";
+/// The block that makes a unit under `live` use [`MODULE`].
 const SOURCE: &str = indoc! {r#"
     terraform {
       source = "../../modules/bucket"
@@ -28,7 +34,7 @@ const SOURCE: &str = indoc! {r#"
 "#};
 
 /// Returns the names of the fixture's stacks.
-fn names(text: &str) -> Vec<String> {
+fn stack_names(text: &str) -> Vec<String> {
     let snapshot = Fixture::new(text).snapshot();
     snapshot
         .stacks
@@ -49,9 +55,11 @@ fn outcome(fixture: &Fixture) -> (Option<UnitGap>, Action) {
 }
 
 #[test]
-fn source_module_is_a_stack_only_if_it_has_state_and_its_changes_are_unknown() {
+fn module_used_as_a_terragrunt_source_is_a_stack_only_if_it_has_state() {
     let text = format!("{MODULE}#- live/a/terragrunt.hcl\n{SOURCE}");
-    assert_eq!(names(&text), ["live/a"]);
+    assert_eq!(stack_names(&text), ["live/a"]);
+    // With state, the module is a second stack. We don't know which inputs it is applied with, so
+    // no destroy is predicted.
     let state = STATE.replace("live/a", "modules/bucket");
     let snapshot = Fixture::new(&format!("{text}{state}")).snapshot();
     assert_eq!(&*snapshot.stacks.plan_at(1).name, "modules/bucket");
@@ -68,21 +76,22 @@ fn included_parents_templates_and_generated_copies_are_not_stacks() {
         terraform { source = "../../modules/bucket" }
     "#};
     let child = "#- live/a/terragrunt.hcl\ninclude { path = find_in_parent_folders() }\n";
+    // This needs `values` from a stack file, so it is only a template.
     let template = indoc! {"
         #- units/q/terragrunt.hcl
         inputs = values
         #- units/q/main.tf
         locals {}
     "};
-    let output = format!("#- live/.terragrunt-stack/q/terragrunt.hcl\n{SOURCE}");
+    let generated_copy = format!("#- live/.terragrunt-stack/q/terragrunt.hcl\n{SOURCE}");
     assert_eq!(
-        names(&[MODULE, parent, child, template, &output].concat()),
+        stack_names(&[MODULE, parent, child, template, &generated_copy].concat()),
         ["live/a"]
     );
 }
 
 #[test]
-fn variables_beside_a_parent_do_not_make_it_a_unit_but_resources_do() {
+fn directory_of_an_included_file_is_a_unit_only_if_it_declares_resources() {
     let files = indoc! {"
         #- terragrunt.hcl
         #- a/terragrunt.hcl
@@ -91,15 +100,16 @@ fn variables_beside_a_parent_do_not_make_it_a_unit_but_resources_do() {
         locals {}
         #- main.tf
     "};
-    assert_eq!(names(&format!("{files}variable \"v\" {{}}\n")), ["a"]);
+    // The appended block goes into the root's `main.tf`, next to the file that `a` includes.
+    assert_eq!(stack_names(&format!("{files}variable \"v\" {{}}\n")), ["a"]);
     assert_eq!(
-        names(&format!("{files}resource \"aws_vpc\" \"v\" {{}}\n")),
+        stack_names(&format!("{files}resource \"aws_vpc\" \"v\" {{}}\n")),
         [".", "a"]
     );
 }
 
 #[test]
-fn a_missing_file_selects_the_fallback_unless_its_path_is_unknown() {
+fn fallback_value_is_used_only_if_the_file_is_known_to_be_missing() {
     for (value, expected) in [
         (
             r#"try(yamldecode(file("local.yaml")), "none")"#,
@@ -109,6 +119,7 @@ fn a_missing_file_selects_the_fallback_unless_its_path_is_unknown() {
             r#"fileexists("local.yaml") ? "some" : "none""#,
             Some("none"),
         ),
+        // The path is unknown, or outside the repository, so the file may exist.
         (r#"try(file(get_env("F")), "none")"#, None),
         (r#"try(file("/etc/missing"), "none")"#, None),
     ] {
@@ -140,22 +151,22 @@ fn plain_terraform_stacks_are_found_alongside_terragrunt_units() {
         resource "aws_vpc" "v" {}
     "#};
     let text = format!("{MODULE}{plain}{unused}#- live/a/terragrunt.hcl\n{SOURCE}");
-    assert_eq!(names(&text), ["live/a", "plain"]);
+    assert_eq!(stack_names(&text), ["live/a", "plain"]);
 }
 
 #[test]
 fn cached_state_is_attached_to_the_unit_or_module_that_it_names() {
-    let inventory = |name: &str| {
+    let cached_state = |name: &str| {
         formatdoc! {r#"
             #- .gantrycd/state/{name}.json
             {{"version": 1, "name": "{name}", "resources": []}}
         "#}
     };
     let text = format!("{MODULE}#- live/a/terragrunt.hcl\n{SOURCE}");
-    let inventories = ["live/a", "live/a@dev", "modules/bucket"]
-        .map(inventory)
+    let cached_states = ["live/a", "live/a@dev", "modules/bucket"]
+        .map(cached_state)
         .concat();
-    let snapshot = Fixture::new(&format!("{text}{inventories}")).snapshot();
+    let snapshot = Fixture::new(&format!("{text}{cached_states}")).snapshot();
     let stacks = snapshot
         .stacks
         .plan_all()
@@ -170,7 +181,7 @@ fn cached_state_is_attached_to_the_unit_or_module_that_it_names() {
 }
 
 /// Terragrunt runs in its download directory, so a relative path doesn't start at the unit. The
-/// state file then becomes a second stack.
+/// state file then belongs to no unit, and becomes a second stack.
 #[test]
 fn local_backend_state_is_found_only_with_an_absolute_path() {
     let generated = indoc! {r#"
@@ -191,8 +202,8 @@ fn local_backend_state_is_found_only_with_an_absolute_path() {
         }
     "#};
     for backend in [generated, remote_state] {
-        for (start, has_state) in [("${get_terragrunt_dir()}/", true), ("", false)] {
-            let backend = backend.replace("PATH", &format!("{start}../../states/a.tfstate"));
+        for (prefix, has_state) in [("${get_terragrunt_dir()}/", true), ("", false)] {
+            let backend = backend.replace("PATH", &format!("{prefix}../../states/a.tfstate"));
             let state = "#- states/a.tfstate\naws_vpc.v id=x\n";
             let text = format!("{MODULE}{state}#- live/a/terragrunt.hcl\n{SOURCE}{backend}");
             let snapshot = Fixture::new(&text).snapshot();
@@ -201,18 +212,16 @@ fn local_backend_state_is_found_only_with_an_absolute_path() {
                 has_state,
                 "{backend}"
             );
-            assert_eq!(
-                snapshot.stacks.len(),
-                2 - usize::from(has_state),
-                "{backend}"
-            );
+            let stack_count = if has_state { 1 } else { 2 };
+            assert_eq!(snapshot.stacks.len(), stack_count, "{backend}");
         }
     }
 }
 
-/// Each case is the content of `terragrunt.hcl` and the expected [`outcome`].
+/// Each case is the rest of a `terragrunt.hcl` whose inputs turn the bucket off, and the expected
+/// gap and action.
 #[test]
-fn destroy_is_predicted_only_if_the_unit_can_be_fully_evaluated() {
+fn destroy_is_predicted_only_if_nothing_unknown_could_keep_the_resource() {
     let generate = |path: &str, rest: &str| {
         formatdoc! {r#"
             generate "g" {{
@@ -230,28 +239,75 @@ fn destroy_is_predicted_only_if_the_unit_can_be_fully_evaluated() {
             }}"#};
         in_terraform_block(&hook)
     };
-    let unknown_file = in_terraform_block(indoc! {r#"
+    let unknown_var_file = in_terraform_block(indoc! {r#"
         extra_arguments "a" {
           commands = ["plan"]
           optional_var_files = [get_env("F")]
         }"#});
     let off = "inputs = { is_on = false }\n";
-    #[rustfmt::skip]
+    let with = |block: &str| format!("{SOURCE}{block}");
+    let unknown_contents = r#"contents = get_env("A")"#;
     let cases = [
+        // Nothing here can affect the bucket.
         (SOURCE.to_owned(), None, Action::Destroy),
         (hook("echo"), None, Action::Destroy),
-        (SOURCE.to_owned() + &generate("\"notes.txt\"", r#"contents = get_env("A")"#), None, Action::Destroy),
-        (unknown_file, None, Action::Unknown),
-        (SOURCE.to_owned() + &generate("\"x.auto.tfvars\"", r#"contents = get_env("A")"#), None, Action::Unknown),
+        (
+            with(&generate("\"notes.txt\"", unknown_contents)),
+            None,
+            Action::Destroy,
+        ),
+        // The module is known, but a variable file might turn the bucket on.
+        (unknown_var_file, None, Action::Unknown),
+        (
+            with(&generate("\"x.auto.tfvars\"", unknown_contents)),
+            None,
+            Action::Unknown,
+        ),
+        // The module's files might change.
         (hook("cp"), Some(UnitGap::ChangedFiles), Action::Unknown),
-        (SOURCE.to_owned() + &generate("\"x.tf\"", r#"contents = get_env("A")"#), Some(UnitGap::UnknownGeneratedFile), Action::Unknown),
-        (SOURCE.to_owned() + &generate(r#"get_env("A")"#, ""), Some(UnitGap::UnknownGeneratedFile), Action::Unknown),
-        (SOURCE.to_owned() + &generate("\"main.tf\"", r#"if_exists = "error""#), Some(UnitGap::ExistingFile), Action::Unknown),
-        (SOURCE.to_owned() + "include { path = \"missing.hcl\" }\n", Some(UnitGap::UnknownInclude), Action::Unknown),
-        (SOURCE.to_owned() + "locals { a = }\n", Some(UnitGap::UnreadableFile), Action::Destroy),
-        (SOURCE.to_owned() + "generate \"g\" { path = }\n", Some(UnitGap::UnreadableFile), Action::Unknown),
-        (SOURCE.replace("\"../../modules/bucket\"", r#"get_env("S")"#), Some(UnitGap::UnknownSource), Action::Unknown),
-        (SOURCE.replace("bucket", "gone"), Some(UnitGap::MissingSource), Action::Unknown),
+        (
+            with(&generate("\"x.tf\"", unknown_contents)),
+            Some(UnitGap::UnknownGeneratedFile),
+            Action::Unknown,
+        ),
+        (
+            with(&generate(r#"get_env("A")"#, "")),
+            Some(UnitGap::UnknownGeneratedFile),
+            Action::Unknown,
+        ),
+        // Terragrunt would fail.
+        (
+            with(&generate("\"main.tf\"", r#"if_exists = "error""#)),
+            Some(UnitGap::ExistingFile),
+            Action::Unknown,
+        ),
+        (
+            with("include { path = \"missing.hcl\" }\n"),
+            Some(UnitGap::UnknownInclude),
+            Action::Unknown,
+        ),
+        // A syntax error only prevents the prediction if it is in a block that matters.
+        (
+            with("locals { a = }\n"),
+            Some(UnitGap::UnreadableFile),
+            Action::Destroy,
+        ),
+        (
+            with("generate \"g\" { path = }\n"),
+            Some(UnitGap::UnreadableFile),
+            Action::Unknown,
+        ),
+        // The module can't be found.
+        (
+            SOURCE.replace("\"../../modules/bucket\"", r#"get_env("S")"#),
+            Some(UnitGap::UnknownSource),
+            Action::Unknown,
+        ),
+        (
+            SOURCE.replace("bucket", "gone"),
+            Some(UnitGap::MissingSource),
+            Action::Unknown,
+        ),
     ];
     for (unit, gap, action) in cases {
         let fixture = Fixture::new(&format!(
@@ -261,9 +317,13 @@ fn destroy_is_predicted_only_if_the_unit_can_be_fully_evaluated() {
     }
 }
 
-/// The hash in `.terragrunt-source-version` is the one that Terragrunt 1.0.6 wrote for `?ref=v1`.
+/// Each case is the version that the unit asks for, the downloads in its cache, and the expected
+/// [`outcome`]. The downloaded module no longer declares the bucket, so using it predicts a
+/// destroy.
 #[test]
-fn downloaded_module_is_used_only_if_it_is_unique_and_has_the_right_version() {
+fn downloaded_module_is_ignored_if_it_is_outdated_or_ambiguous() {
+    // A download of `?ref=v1`, with the version hash that Terragrunt 1.0.6 wrote for it. The broken
+    // `old.tf` must be ignored, because its signature shows that an earlier run generated it.
     let download = |name: &str| {
         let directory = format!("#- live/a/.terragrunt-cache/x/{name}");
         formatdoc! {r#"
@@ -286,6 +346,7 @@ fn downloaded_module_is_used_only_if_it_is_unique_and_has_the_right_version() {
             download("y"),
             (Some(UnitGap::OutdatedDownload), Action::Unknown),
         ),
+        // With two downloads, we can't tell which one is in use.
         (
             "v1",
             download("y") + &download("z"),
@@ -349,10 +410,12 @@ fn cyclic_reads_and_exponential_strings_do_not_hang_evaluation() {
             .plan_all()
             .map(|it| it.unit.as_ref().unwrap().gap),
     );
+    // `live/b` hits an evaluation limit.
     assert!(
         matches!(gaps[..], [None, Some(UnitGap::Limit(_))]),
         "{gaps:?}"
     );
+    // The cycle leaves the inputs of `live/a` unknown, and the recursive stack file is given up on.
     assert!(!snapshot.stacks.plan_at(0).input_variables.is_complete);
     assert_eq!(snapshot.unread_stack_files().len(), 1);
 }

@@ -1,7 +1,9 @@
-//! Tests our parser on real and deliberately corrupted files, using hcl-rs for comparison.
+//! Tests our parser on the *corpus*, which is every HCL file under `tests/`. Its trees must match
+//! those of the `hcl-rs` crate, deleting a byte must leave other attributes intact, and random text
+//! must not cause a panic. Trees are compared as strings, in the notation of the `form` module.
 //!
-//! Set `GANTRYCD_HCL_CORPUS` to a directory of repositories to use instead of `tests/`.
-//! `GANTRYCD_HCL_TRIALS` sets how many corrupted or random inputs are tried.
+//! Set `GANTRYCD_HCL_CORPUS` to use another directory as the corpus, and `GANTRYCD_HCL_TRIALS` to
+//! change how many corrupted or random inputs are tried.
 
 use std::collections::HashSet;
 use std::fmt::Write as _;
@@ -14,7 +16,9 @@ use gantrycd_language::syntax::{
 use gantrycd_support::paths;
 use gantrycd_support::random::Random;
 use gantrycd_support::tools::full_or;
-use hcl::edit::expr::{self as other, BinaryOperator, ObjectKey, TraversalOperator, UnaryOperator};
+use hcl::edit::expr::{
+    self as hcl_rs, BinaryOperator, ObjectKey, TraversalOperator, UnaryOperator,
+};
 use hcl::edit::structure::BlockLabel;
 use hcl::edit::template::{self, Directive, Element};
 
@@ -85,9 +89,9 @@ impl HclRsRenderer<'_> {
         form
     }
 
-    fn value(&self, expression: &other::Expression) -> String {
-        use other::Expression::*;
-        let value = |it: &other::Expression| self.value(it);
+    fn value(&self, expression: &hcl_rs::Expression) -> String {
+        use hcl_rs::Expression::*;
+        let value = |it: &hcl_rs::Expression| self.value(it);
         match expression {
             Null(_) => "null".into(),
             Bool(it) => it.value().to_string(),
@@ -169,18 +173,22 @@ impl HclRsRenderer<'_> {
         }
     }
 
+    /// Appends attribute accesses, indexes and splats to the rendered expression `source`. hcl-rs
+    /// lists them flat, whereas our tree nests the steps that a splat applies to each element.
     fn steps(&self, mut source: String, steps: &[&TraversalOperator]) -> String {
         let mut at = 0;
         while at < steps.len() {
-            let behind = &steps[at + 1..];
+            let following = &steps[at + 1..];
             source = match steps[at] {
                 TraversalOperator::GetAttr(name) => format!("{source}.{}", name.as_str()),
                 TraversalOperator::Index(key) => format!("{source}[{}]", self.value(key)),
                 TraversalOperator::LegacyIndex(key) => {
                     format!("{source}[{}]", number(&key.value().to_string()))
                 }
+                // `.*` only applies the steps written with a dot, and `[*]` applies all that
+                // follow.
                 TraversalOperator::AttrSplat(_) => {
-                    let names = behind.iter().take_while(|it| {
+                    let names = following.iter().take_while(|it| {
                         matches!(
                             it,
                             TraversalOperator::GetAttr(_) | TraversalOperator::LegacyIndex(_)
@@ -188,10 +196,13 @@ impl HclRsRenderer<'_> {
                     });
                     let names = names.count();
                     at += names;
-                    format!("(* {source} {})", self.steps("_".into(), &behind[..names]))
+                    format!(
+                        "(* {source} {})",
+                        self.steps("_".into(), &following[..names])
+                    )
                 }
                 TraversalOperator::FullSplat(_) => {
-                    return format!("(* {source} {})", self.steps("_".into(), behind));
+                    return format!("(* {source} {})", self.steps("_".into(), following));
                 }
             };
             at += 1;
@@ -199,7 +210,9 @@ impl HclRsRenderer<'_> {
         source
     }
 
-    fn template(&self, whole: &other::Expression, template: &template::Template) -> String {
+    /// Renders a string or heredoc. hcl-rs doesn't strip whitespace correctly, so a template that
+    /// does is compared without its literal text.
+    fn template(&self, whole: &hcl_rs::Expression, template: &template::Template) -> String {
         let text = self.source.slice(self.span(whole));
         if strips_whitespace(text) {
             return format!("\"~{}\"", self.elements(template, false));
@@ -211,6 +224,7 @@ impl HclRsRenderer<'_> {
         }
     }
 
+    /// Renders a template's parts, including its literal text only if `literals` is set.
     fn elements(&self, template: &template::Template, literals: bool) -> String {
         list(template.iter().filter_map(|it| {
             Some(match it {
@@ -242,11 +256,12 @@ impl HclRsRenderer<'_> {
     }
 }
 
+/// Compares each top-level block that hcl-rs can parse. The ones that it rejects are only counted.
 #[test]
 fn parser_produces_the_same_trees_as_hcl_rs_for_real_files() {
-    let (mut files, mut blocks, mut refused, mut unread, mut bytes) = (0, 0, 0, 0, 0);
+    let (mut files, mut blocks, mut refused, mut rejected_by_both, mut bytes) = (0, 0, 0, 0, 0);
     let mut differences = Vec::new();
-    let mut only_here = Vec::new();
+    let mut accepted_only_by_us = Vec::new();
     for (path, source) in corpus() {
         files += 1;
         let file = HclFile::from_source(source);
@@ -263,18 +278,18 @@ fn parser_produces_the_same_trees_as_hcl_rs_for_real_files() {
                 Err(error) => {
                     refused += 1;
                     if errors.is_empty() && block.error.is_none() {
-                        only_here.push(format!("{}: {error}", path.display()))
+                        accepted_only_by_us.push(format!("{}: {error}", path.display()))
                     } else {
-                        unread += 1
+                        rejected_by_both += 1
                     }
                     continue;
                 }
             };
-            let other = HclRsRenderer {
+            let renderer = HclRsRenderer {
                 source: file.source(),
                 offset: span.start,
             };
-            let theirs = other.body(&parsed.body);
+            let theirs = renderer.body(&parsed.body);
             let ours = Form(Some(file.source())).body(&body);
             if !errors.is_empty() || theirs != ours {
                 let line = theirs.lines().zip(ours.lines()).find(|(a, b)| a != b);
@@ -283,14 +298,14 @@ fn parser_produces_the_same_trees_as_hcl_rs_for_real_files() {
         }
     }
     println!(
-        "{files} files, {blocks} blocks, {:.1} MB: {refused} refused by the other parser, of which \
-         {} are read here and {unread} are at fault; {} differ",
+        "{files} files, {blocks} blocks, {:.1} MB: hcl-rs rejects {refused}, of which we accept \
+         {} and reject {rejected_by_both}; {} differ",
         bytes as f64 / 1e6,
-        only_here.len(),
+        accepted_only_by_us.len(),
         differences.len()
     );
-    for it in only_here.iter().take(20) {
-        println!("read only here: {it}");
+    for it in accepted_only_by_us.iter().take(20) {
+        println!("accepted only by us: {it}");
     }
     for it in differences.iter().take(20) {
         println!("{it}");
@@ -329,6 +344,7 @@ fn collect_attributes(body: &Body, kept: &mut Vec<AttributeSummary>) {
 #[test]
 fn deleting_a_byte_rarely_affects_other_attributes() {
     let mut random = Random(3);
+    // Collect the source of every valid block with at least two attributes.
     let mut blocks = Vec::new();
     for (_, source) in corpus() {
         let file = HclFile::from_source(source);
@@ -344,23 +360,24 @@ fn deleting_a_byte_rarely_affects_other_attributes() {
         }
     }
     let count = trials(3_000);
-    let (mut others, mut kept, mut worst) = (0, 0, Vec::new());
+    let (mut other_attributes, mut kept, mut worst) = (0, 0, Vec::new());
     for _ in 0..count {
         let text = &blocks[random.below(blocks.len())];
+        // A second block follows, so that a lost brace or quote has something to run into.
         let whole = HclFile::from_source(Source::new(&format!("{text}\n\nx \"y\" {{}}\n")));
         let (id, block) = whole.blocks().next().unwrap();
         let inner = block.body.unwrap().range();
         if inner.is_empty() {
             continue;
         }
-        let lost = inner.start + random.below(inner.len());
-        if !text.is_char_boundary(lost) || !text.is_char_boundary(lost + 1) {
+        let deleted_at = inner.start + random.below(inner.len());
+        if !text.is_char_boundary(deleted_at) || !text.is_char_boundary(deleted_at + 1) {
             continue;
         }
         let mut before = Vec::new();
         collect_attributes(&whole.parse_body(id), &mut before);
         let mut damaged = whole.source().text().to_owned();
-        damaged.remove(lost);
+        damaged.remove(deleted_at);
         let file = HclFile::from_source(Source::new(&damaged));
         let mut after = Vec::new();
         if let Some((id, _)) = file.blocks().next() {
@@ -369,38 +386,43 @@ fn deleting_a_byte_rarely_affects_other_attributes() {
             collect_attributes(&body, &mut after);
         }
         let after: HashSet<_> = after.into_iter().collect();
+        // Everything after the deleted byte moves back by one.
         let moved = |it: Span| {
-            if (it.start as usize) > lost {
+            if (it.start as usize) > deleted_at {
                 Span::new(it.start as usize - 1, it.end as usize - 1)
             } else {
                 it
             }
         };
-        let mut gone = 0;
-        for (name, place, value, form) in before {
+        let mut changed = 0;
+        for (name, name_span, value, form) in before {
             // Skip the attribute that lost the byte, which may be its trailing newline.
-            if (place.start as usize..=value.end as usize).contains(&lost) {
+            if (name_span.start as usize..=value.end as usize).contains(&deleted_at) {
                 continue;
             }
-            others += 1;
-            if after.contains(&(name, moved(place), moved(value), form)) {
+            other_attributes += 1;
+            if after.contains(&(name, moved(name_span), moved(value), form)) {
                 kept += 1
             } else {
-                gone += 1
+                changed += 1
             }
         }
-        worst.push((gone, lost, damaged));
+        worst.push((changed, deleted_at, damaged));
     }
     worst.sort_by_key(|it| std::cmp::Reverse(it.0));
     println!(
-        "{count} bytes lost: {kept} of {others} other attributes kept, {:.2} %",
-        kept as f64 * 100.0 / others as f64
+        "{count} bytes deleted: {kept} of {other_attributes} other attributes kept, {:.2} %",
+        kept as f64 * 100.0 / other_attributes as f64
     );
-    for (gone, lost, text) in worst.iter().take(trials(0).min(5)) {
-        let around = text.get(lost.saturating_sub(60)..(lost + 60).min(text.len()));
-        println!("{gone} gone: {around:?}");
+    // If `GANTRYCD_HCL_TRIALS` is set, show up to five of the worst cases.
+    for (changed, deleted_at, text) in worst.iter().take(trials(0).min(5)) {
+        let around = text.get(deleted_at.saturating_sub(60)..(deleted_at + 60).min(text.len()));
+        println!("{changed} changed: {around:?}");
     }
-    assert!(kept * 100 >= others * 95, "{kept} of {others}");
+    assert!(
+        kept * 100 >= other_attributes * 95,
+        "{kept} of {other_attributes}"
+    );
 }
 
 /// Checks that every span lies within its parent's span and doesn't split a character.
@@ -409,6 +431,7 @@ fn check_spans(file: &HclFile, body: &Body) {
     SpanChecker(file.source().text()).body(body, whole);
 }
 
+/// Walks a syntax tree for [`check_spans`]. It holds the file's text.
 struct SpanChecker<'a>(&'a str);
 
 impl SpanChecker<'_> {
@@ -451,6 +474,7 @@ impl SpanChecker<'_> {
         self.span(span, within);
         let value = |it: &Expression| self.value(it, span);
         match &expression.kind {
+            // These have no children.
             Null | Bool(_) | Number(_) | Variable(_) | Element | Unreadable => {}
             Template(it) => self.template(it, span),
             Tuple(elements) => elements.iter().for_each(value),
@@ -521,7 +545,7 @@ impl SpanChecker<'_> {
 }
 
 /// Parses every part of `text`, and checks the resulting spans.
-fn read_all(text: &str) {
+fn parse_and_check_spans(text: &str) {
     let file = HclFile::from_source(Source::new(text));
     for (id, _) in file.blocks() {
         check_spans(&file, &file.parse_body(id));
@@ -533,7 +557,7 @@ fn read_all(text: &str) {
 #[test]
 fn random_text_does_not_panic() {
     let mut random = Random(9);
-    let words = [
+    let tokens = [
         "\"",
         "\"",
         "${",
@@ -610,14 +634,17 @@ fn random_text_does_not_panic() {
         "null",
         "\t",
     ];
+    // Parse random sequences of tokens. `full_or` picks the larger count when the slow tests are
+    // enabled.
     for _ in 0..trials(full_or(20_000, 2_000)) {
         let mut text = String::new();
         for _ in 0..random.below(40) {
-            text += random.pick(&words);
+            text += random.pick(&tokens);
         }
-        read_all(&text);
-        read_all(&format!("x {{\n  {text}\n}}\n"));
+        parse_and_check_spans(&text);
+        parse_and_check_spans(&format!("x {{\n  {text}\n}}\n"));
     }
+    // Then parse real files that are cut off at a random position.
     let files = corpus();
     for _ in 0..trials(full_or(20_000, 2_000)) / 20 {
         let text = files[random.below(files.len())].1.text();
@@ -625,6 +652,6 @@ fn random_text_does_not_panic() {
         while !text.is_char_boundary(end) {
             end -= 1;
         }
-        read_all(&text[..end]);
+        parse_and_check_spans(&text[..end]);
     }
 }

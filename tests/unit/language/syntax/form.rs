@@ -1,6 +1,9 @@
-//! Renders syntax trees as compact strings, so that tests can compare them with another parser's
-//! output or with an expected value. Operators come first and lists are separated by spaces, so
-//! `f(a + 1, b[*].c)` becomes `f((+ a 1.0) (* b _.c))`.
+//! Renders syntax trees as compact strings, so that tests can compare them with an expected value
+//! or with the output of another parser, the `hcl-rs` crate.
+//!
+//! Operators come first, lists are separated by spaces, and numbers are floats. A splat is `(*
+//! SOURCE EACH)`, where `_` is the current element. For example, `f(a + 1, b[*].c)` becomes `f((+ a
+//! 1.0) (* b _.c))`. A template lists its parts in quotes, so `"a${b}"` becomes `""a" ${b}"`.
 
 use std::fmt::Write as _;
 
@@ -15,17 +18,19 @@ pub fn list(words: impl IntoIterator<Item = String>) -> String {
     words.into_iter().collect::<Vec<_>>().join(" ")
 }
 
-/// A body as text, with the locations of its names.
+/// Renders each attribute as `NAME@SPAN = VALUE`, and then each block as `KEYWORD@SPAN LABELS {…}`.
 pub fn body(body: &Body) -> String {
     Form(None).body(body)
 }
 
+/// Renders an expression.
 pub fn value(expression: &Expression) -> String {
     Form(None).value(expression)
 }
 
-/// Renders syntax trees. If it is given the source, it omits the literal text of templates that
-/// strip whitespace, because hcl-rs doesn't strip it correctly.
+/// The renderer. For a comparison with hcl-rs, it holds the file's source, in order to recognize
+/// templates that strip whitespace. hcl-rs doesn't strip it correctly, so those are rendered as
+/// `"~…"`, without their literal text.
 pub struct Form<'a>(pub Option<&'a Source>);
 
 /// Whether a template strips whitespace, either with `~` markers or as an indented heredoc.
@@ -59,11 +64,7 @@ impl Form<'_> {
         use ExpressionKind::*;
         let value = |it: &Expression| self.value(it);
         match &expression.kind {
-            Template(template)
-                if self
-                    .0
-                    .is_some_and(|it| strips_whitespace(it.slice(expression.span))) =>
-            {
+            Template(template) if self.omits_literals_of(expression) => {
                 format!("\"~{}\"", self.parts(&template.parts, false))
             }
             Null => "null".into(),
@@ -126,24 +127,32 @@ impl Form<'_> {
         }
     }
 
-    /// Renders a template's parts, including its literal text only if `literals` is set.
-    fn parts(&self, parts: &[TemplatePart], literals: bool) -> String {
+    /// Whether this template's literal text must be left out of a comparison with hcl-rs.
+    fn omits_literals_of(&self, template: &Expression) -> bool {
+        let Self(source) = self;
+        source.is_some_and(|it| strips_whitespace(it.slice(template.span)))
+    }
+
+    /// Renders a template's parts, including its literal text only if `with_literals` is set. An
+    /// `if` directive becomes `%{if CONDITION {THEN} {ELSE}}`, and a `for` directive becomes
+    /// `%{for NAMES in COLLECTION {BODY}}`.
+    fn parts(&self, parts: &[TemplatePart], with_literals: bool) -> String {
         list(parts.iter().filter_map(|it| {
             Some(match it {
-                TemplatePart::Literal(text, _) if literals => format!("{text:?}"),
+                TemplatePart::Literal(text, _) if with_literals => format!("{text:?}"),
                 TemplatePart::Literal(..) => return None,
                 TemplatePart::Interpolation(it) => format!("${{{}}}", self.value(it)),
                 TemplatePart::If(condition, then, otherwise) => format!(
                     "%{{if {} {{{}}} {{{}}}}}",
                     self.value(condition),
-                    self.parts(then, literals),
-                    self.parts(otherwise, literals)
+                    self.parts(then, with_literals),
+                    self.parts(otherwise, with_literals)
                 ),
                 TemplatePart::For(it) => format!(
                     "%{{for {} in {} {{{}}}}}",
                     names(&it.key, &it.value),
                     self.value(&it.collection),
-                    self.parts(&it.body, literals)
+                    self.parts(&it.body, with_literals)
                 ),
             })
         }))
@@ -162,6 +171,7 @@ pub fn number(text: &str) -> String {
     }
 }
 
+/// Returns the symbol of an operator.
 pub fn sign(operator: BinaryOperator) -> &'static str {
     use BinaryOperator::*;
     match operator {

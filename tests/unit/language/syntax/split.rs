@@ -1,7 +1,10 @@
-//! Tests for splitting a file into chunks (top-level blocks, attributes and the space between
-//! them), using real files, corrupted files and random input. `GANTRYCD_HCL_CORPUS` names a
-//! directory of repositories to use instead of `tests/data/hcl`, and `GANTRYCD_HCL_TRIALS` sets how
-//! many corrupted inputs are tried.
+//! Tests for the parser's first pass, which splits a file into *chunks*: top-level blocks,
+//! attributes and the space between them. The chunks must cover the file, agree with the `hcl-rs`
+//! crate, keep an error from spreading to other blocks, and tell which block each comment belongs
+//! to.
+//!
+//! The *corpus* is the HCL files in `tests/data/hcl`, or in the directory named by
+//! `GANTRYCD_HCL_CORPUS`. `GANTRYCD_HCL_TRIALS` sets how many corrupted inputs are tried.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -35,11 +38,11 @@ fn corpus() -> Vec<(PathBuf, Source)> {
         .build()
         .flatten()
     {
-        let known = entry
+        let is_hcl = entry
             .path()
             .extension()
             .is_some_and(|it| it == "tf" || it == "tofu" || it == "tfvars" || it == "hcl");
-        if known
+        if is_hcl
             && let Ok(bytes) = std::fs::read(entry.path())
             && let Ok(source) = Source::from_bytes(&bytes)
         {
@@ -70,11 +73,11 @@ fn assert_covers(file: &HclFile, what: &dyn std::fmt::Display) {
         "{what}: the end is missing"
     );
     let chunks = file.chunks();
-    let spaces = |at: usize| matches!(chunks[at].kind, ChunkKind::Space);
+    let is_space = |at: usize| matches!(chunks[at].kind, ChunkKind::Space);
     for at in 1..chunks.len() {
         assert!(
-            !(spaces(at - 1) && spaces(at)),
-            "{what}: two spaces in a row"
+            !(is_space(at - 1) && is_space(at)),
+            "{what}: two adjacent `Space` chunks"
         );
     }
 }
@@ -85,6 +88,7 @@ fn every_byte_is_in_one_chunk() {
         let file = HclFile::from_source(source);
         assert_covers(&file, &path.display());
         let comments = file.comments();
+        // Comments are listed in order, and don't overlap.
         for pair in comments.windows(2) {
             assert!(pair[0].span.end <= pair[1].span.start, "{}", path.display());
         }
@@ -145,6 +149,7 @@ fn random_text_does_not_panic() {
         "~",
     ];
     let mut random = Random(1);
+    // `full_or` picks the larger count when the slow tests are enabled.
     for round in 0..full_or(20_000, 2_000) {
         let length = random.below(60);
         let text: String = (0..length).map(|_| random.pick(&tokens)).collect();
@@ -171,6 +176,7 @@ fn blocks_from_hcl_rs(text: &str) -> Option<Vec<Outline>> {
         Structure::Block(block) => Some(block),
         Structure::Attribute(_) => None,
     });
+    // Returns a label as it is written, without decoding its escapes.
     let written = |label: &BlockLabel| {
         let span = match label {
             BlockLabel::Ident(it) => it.span(),
@@ -192,7 +198,7 @@ fn blocks_from_hcl_rs(text: &str) -> Option<Vec<Outline>> {
 
 #[test]
 fn every_block_of_a_valid_file_is_found() {
-    let (mut whole, mut blocks) = (0, 0);
+    let (mut files, mut blocks) = (0, 0);
     for (path, source) in corpus() {
         let Some(expected) = blocks_from_hcl_rs(source.text()) else {
             continue;
@@ -207,8 +213,9 @@ fn every_block_of_a_valid_file_is_found() {
             })
             .collect();
         assert_eq!(found, expected, "{}", path.display());
-        whole += 1;
+        files += 1;
         blocks += found.len();
+        // Each span must hold exactly one block, which hcl-rs can parse on its own.
         for (id, block) in file.blocks() {
             if block.error.is_some() {
                 println!("{}: {:?}", path.display(), block.error);
@@ -221,13 +228,13 @@ fn every_block_of_a_valid_file_is_found() {
             assert_eq!(parsed, Some(0..span.len()));
         }
     }
-    println!("{blocks} blocks in {whole} files that the parser reads whole");
+    println!("{blocks} blocks in {files} files that hcl-rs accepts");
 }
 
 /// A way to corrupt a file at some position.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Damage {
-    Drop,
+    DeleteCharacter,
     Insert(&'static str),
     Truncate,
 }
@@ -249,7 +256,7 @@ fn intact_blocks(file: &HclFile) -> Vec<(Span, Span, String)> {
 /// other blocks must still be found in the right place.
 #[test]
 fn corrupting_one_block_almost_never_affects_other_blocks() {
-    let nasty = [
+    let insertions = [
         "\"", "{", "}", "[", "]", "(", ")", "\n", "<", "/", "*", "#", "$", "%", "\\", "=", "x",
         "E", "-", " ", "${", "/*", "*/", "<<EOF\n", " {\n",
     ];
@@ -257,6 +264,7 @@ fn corrupting_one_block_almost_never_affects_other_blocks() {
         .ok()
         .and_then(|it| it.parse().ok())
         .unwrap_or(6_000);
+    // Use the valid files of moderate size that have several blocks.
     let files: Vec<_> = corpus()
         .into_iter()
         .filter(|(_, source)| (1..100_000).contains(&source.text().len()))
@@ -270,8 +278,8 @@ fn corrupting_one_block_almost_never_affects_other_blocks() {
         })
         .filter(|(_, file)| file.blocks().count() > 1)
         .map(|(path, file)| {
-            let it = intact_blocks(&file);
-            (path, file, it)
+            let blocks = intact_blocks(&file);
+            (path, file, blocks)
         })
         .collect();
     // Weight the files by size, so that every byte of the corpus is equally likely to be hit.
@@ -293,14 +301,15 @@ fn corrupting_one_block_almost_never_affects_other_blocks() {
             at -= 1;
         }
         let damage = match random.below(10) {
-            0..4 => Damage::Drop,
-            4..8 => Damage::Insert(nasty[random.below(nasty.len())]),
+            0..4 => Damage::DeleteCharacter,
+            4..8 => Damage::Insert(insertions[random.below(insertions.len())]),
             _ => Damage::Truncate,
         };
         let next = at + text[at..].chars().next().map_or(0, char::len_utf8);
-        // The original text is intact again from offset `resumed`, and has moved `by` bytes.
-        let (damaged, mut resumed, by) = match damage {
-            Damage::Drop => (
+        // From offset `intact_from` on, the original text is unchanged, but has moved by `moved_by`
+        // bytes.
+        let (damaged, mut intact_from, moved_by) = match damage {
+            Damage::DeleteCharacter => (
                 format!("{}{}", &text[..at], &text[next..]),
                 next,
                 at as i64 - next as i64,
@@ -314,27 +323,30 @@ fn corrupting_one_block_almost_never_affects_other_blocks() {
         };
         // If the damage opens a comment or keeps one open, the comment runs to the next `*/`, as it
         // does in Terraform, and hides any blocks on the way.
-        let opens = matches!(damage, Damage::Insert("/*"));
-        let closed = [at.saturating_sub(1), at].map(|it| text.get(it..it + 2));
-        let was_closed = matches!(damage, Damage::Drop) && closed.contains(&Some("*/"));
+        let opens_comment = matches!(damage, Damage::Insert("/*"));
+        let pairs_around = [at.saturating_sub(1), at].map(|it| text.get(it..it + 2));
+        let breaks_comment_end =
+            matches!(damage, Damage::DeleteCharacter) && pairs_around.contains(&Some("*/"));
         if let Some(end) = text[next.min(text.len())..]
             .find("*/")
-            .filter(|_| opens || was_closed)
+            .filter(|_| opens_comment || breaks_comment_end)
         {
-            resumed = next + end + 2;
+            intact_from = next + end + 2;
         }
-        let mut touched = None;
+        let mut damaged_block = None;
         let after = intact_blocks(&HclFile::from_source(Source::new(&damaged)));
         let mut lost = Vec::new();
+        // Every block before the damage must stay where it was, and every block after it must move
+        // with the text.
         for (span, body, outline) in before {
             let shift = if span.end as usize <= at {
                 0
-            } else if span.start as usize >= resumed
+            } else if span.start as usize >= intact_from
                 && !(span.start as usize == at && matches!(damage, Damage::Insert(_)))
             {
-                by
+                moved_by
             } else {
-                touched = Some(*span);
+                damaged_block = Some(*span);
                 continue;
             };
             let moved = |span: Span| {
@@ -348,20 +360,21 @@ fn corrupting_one_block_almost_never_affects_other_blocks() {
                 lost.push((*span, outline.clone()));
             }
         }
-        let tally = tally.entry(damage).or_default();
-        tally.0 += 1;
+        let (tried, failed) = tally.entry(damage).or_default();
+        *tried += 1;
         // Damage between blocks is allowed to affect one block on the same line.
-        if touched.is_none() && lost.len() == 1 {
+        if damaged_block.is_none() && lost.len() == 1 {
             let (from, to) = (lost[0].0.start as usize, lost[0].0.end as usize);
-            let first = at <= from && !text[next.min(from)..from].contains('\n');
-            let last = at >= to && !text[to..at].contains('\n');
-            if first || last {
+            let is_just_before = at <= from && !text[next.min(from)..from].contains('\n');
+            let is_just_after = at >= to && !text[to..at].contains('\n');
+            if is_just_before || is_just_after {
                 lost.clear();
             }
         }
         if !lost.is_empty() {
-            tally.1 += 1;
+            *failed += 1;
             shown += 1;
+            // Print the first failures, with `⟨⟩` at the damaged position.
             if shown <= 40 {
                 let mut from = at.saturating_sub(120);
                 while !text.is_char_boundary(from) {
@@ -395,7 +408,9 @@ fn corrupting_one_block_almost_never_affects_other_blocks() {
     assert!(failed * 1000 <= all, "less than 99.9 % survive");
 }
 
-/// Describes each comment as `COMMENT → POSITION BLOCK`, naming the block by its last label.
+/// Describes each comment as `COMMENT → POSITION BLOCK`, naming the block by its last label. `body
+/// of` means directly in the block's body, `within` means in any other part of the block, and
+/// `elsewhere` means that the comment belongs to no block.
 fn comment_positions(text: &str) -> Vec<String> {
     let file = HclFile::from_source(Source::new(text));
     let name = |id| {
@@ -439,6 +454,7 @@ fn comments_are_attached_to_the_right_block_and_position() {
             "/* x */ # y\nm \"a\" {}",
             &["/* x */ → above a", "# y → above a"],
         ),
+        // A blank line detaches a comment from the block, and so does other code.
         (
             "# x\n\n# y\nm \"a\" {}",
             &["# x → elsewhere", "# y → above a"],
@@ -458,6 +474,7 @@ fn comments_are_attached_to_the_right_block_and_position() {
             "# x\n? # y\nm \"a\" {}",
             &["# x → elsewhere", "# y → elsewhere"],
         ),
+        // A comment after a closing brace belongs to the block that it closes.
         (
             indoc! {r#"
                 m "a" {
@@ -610,6 +627,8 @@ fn comments_are_attached_to_the_right_block_and_position() {
     }
 }
 
+/// `verdict.tsv` lists each sample file, and whether Terraform considers it valid. A valid sample
+/// consists of one block or attribute.
 #[test]
 fn each_valid_sample_file_is_split_into_exactly_one_item() {
     let cases = paths::repository().join("tests/data/cases/hcl");
@@ -636,12 +655,12 @@ fn each_valid_sample_file_is_split_into_exactly_one_item() {
 /// Returns the syntax errors found while splitting, each with the text that it underlines.
 fn split_errors(text: &str) -> Vec<(SyntaxError, String)> {
     let file = HclFile::from_source(Source::new(text));
-    let faults = file.chunks().into_iter().filter_map(|it| match it.kind {
+    let errors = file.chunks().into_iter().filter_map(|it| match it.kind {
         ChunkKind::Block(block) => block.error,
-        ChunkKind::Unreadable(fault) => Some(fault),
+        ChunkKind::Unreadable(error) => Some(error),
         _ => None,
     });
-    faults
+    errors
         .map(|it| (it, file.source().slice(it.span()).to_owned()))
         .collect()
 }
@@ -654,7 +673,7 @@ fn syntax_errors_have_a_message_and_a_location() {
         resource "c" "d" {
           e = 1
         }"#};
-    for (broken, fault, at) in [
+    for (broken, message, underlined) in [
         (
             "resource \"a\" \"b\" {\n  x = \"y",
             "this quote is not closed on its line",
@@ -714,10 +733,10 @@ fn syntax_errors_have_a_message_and_a_location() {
     ] {
         let text = format!("{broken}\n}}\n{valid_block}\n");
         let found = split_errors(&text);
-        let (first, place) = found.first().expect("a fault");
+        let (first, place) = found.first().expect("a syntax error");
         assert_eq!(
             (first.to_string().as_str(), place.as_str()),
-            (fault, at),
+            (message, underlined),
             "{text}"
         );
         let file = HclFile::from_source(Source::new(&text));
@@ -780,7 +799,8 @@ fn the_range_of_an_attribute_excludes_the_following_text() {
 #[test]
 fn deep_and_large_files_are_split_quickly() {
     let size = 200_000;
-    for (what, unit, close) in [
+    // Nesting beyond the parser's limit is a syntax error rather than a crash.
+    for (what, open, close) in [
         ("lists", "[", "]"),
         ("objects", "{a=", "}"),
         ("calls", "f(", ")"),
@@ -793,15 +813,16 @@ fn deep_and_large_files_are_split_quickly() {
     ] {
         let deep = format!(
             "x {{\n y = {}1{}\n}}\n",
-            unit.repeat(10_000),
+            open.repeat(10_000),
             close.repeat(10_000)
         );
         let file = HclFile::from_source(Source::new(&deep));
         file.comments();
         assert_ne!(file.syntax_errors(), [], "{what}: the parser has a limit");
     }
-    // Each fragment is repeated to fill a large file.
-    for unit in [
+    // Each fragment is repeated to fill a large file. Most leave something unclosed, which could
+    // make error recovery rescan the rest of the file every time.
+    for fragment in [
         "resource \"a\" \"b\" {\n",
         "resource \"a\" \"b\" { x = <<E\n",
         "resource \"a\" \"b\" {\n  x = [<<E\nE)\n",
@@ -838,13 +859,13 @@ fn deep_and_large_files_are_split_quickly() {
         " ?\n}\n",
         "locals {\nx = <<E\n${\nlocals {\n",
     ] {
-        let text = unit.repeat(size / unit.len());
+        let text = fragment.repeat(size / fragment.len());
         let start = thread_clock();
         let file = HclFile::from_source(Source::new(&text));
-        assert_covers(&file, &unit);
+        assert_covers(&file, &fragment);
         file.comments();
         // A quadratic algorithm would take minutes.
         let took = thread_clock() - start;
-        assert!(took.as_secs() < 5, "{unit:?} took {took:?}");
+        assert!(took.as_secs() < 5, "{fragment:?} took {took:?}");
     }
 }

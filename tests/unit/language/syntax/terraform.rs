@@ -1,5 +1,9 @@
 //! Tests that our parser agrees with Terraform on which inputs are valid HCL, and on how templates
-//! render.
+//! render. The inputs are random HCL from [`Grammar`], random templates, and the HCL files under
+//! `tests/`.
+//!
+//! The random seeds are fixed, so `terraform::recorded` can replay Terraform's results from
+//! `tests/data/recordings`. Terraform itself only runs in the slow tests, or for other inputs.
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;
@@ -19,7 +23,7 @@ use crate::language::syntax::corpus::corpus;
 use crate::language::syntax::{file, form};
 
 /// Runs Terraform with `input` on stdin, and returns its stdout followed by its stderr.
-fn run(folder: &Path, arguments: &[&str], input: &str) -> String {
+fn run_terraform(folder: &Path, arguments: &[&str], input: &str) -> String {
     let mut terraform = Tool::Terraform
         .command(folder)
         .args(arguments)
@@ -39,6 +43,7 @@ fn run(folder: &Path, arguments: &[&str], input: &str) -> String {
 /// Returns the indices of the files that `terraform fmt` rejects.
 fn find_invalid(texts: &[impl AsRef<[u8]>]) -> BTreeSet<usize> {
     let mut invalid = BTreeSet::new();
+    // Each file is named after its index, which Terraform quotes in its errors.
     for (batch, texts) in texts.chunks(1_000).enumerate() {
         let folder = tempfile::tempdir().unwrap();
         for (index, text) in texts.iter().enumerate() {
@@ -46,7 +51,7 @@ fn find_invalid(texts: &[impl AsRef<[u8]>]) -> BTreeSet<usize> {
             std::fs::write(folder.path().join(name), text).unwrap();
         }
         let arguments = ["fmt", "-no-color", "-write=false", "-list=false", "."];
-        let output = run(folder.path(), &arguments, "");
+        let output = run_terraform(folder.path(), &arguments, "");
         invalid.extend(output.lines().filter_map(|line| {
             let (index, _) = line.strip_prefix("  on ")?.split_once(".tf line")?;
             index.parse::<usize>().ok()
@@ -63,15 +68,15 @@ struct Grammar {
 }
 
 impl Grammar {
-    /// Appends one of the given strings.
-    fn words(&mut self, of: &[&str]) {
-        let word = self.random.pick(of);
+    /// Appends one of the given strings. Callers repeat a string to make it more likely.
+    fn one_of(&mut self, choices: &[&str]) {
+        let word = self.random.pick(choices);
         self.text += word;
     }
 
     /// Appends whitespace, a comment or nothing.
-    fn gap(&mut self) {
-        self.words(&["", " ", " ", " ", "", "\n", " /* */ ", "# c\n"]);
+    fn space(&mut self) {
+        self.one_of(&["", " ", " ", " ", "", "\n", " /* */ ", "# c\n"]);
     }
 
     /// Appends an expression that is nested at most `depth` levels deep.
@@ -79,9 +84,10 @@ impl Grammar {
         let choice = self.random.below(if depth == 0 { 4 } else { 20 });
         let inner = depth.saturating_sub(1);
         match choice {
-            0 => self.words(&["a", "b.c", "null", "true", "for", "if", "é-1"]),
-            1 => self.words(&["1", "0.5", "1e3", "00", "1.2.3", "7e", "1.e2"]),
-            2 => self.words(&[
+            // A name, a number, a string or a reference.
+            0 => self.one_of(&["a", "b.c", "null", "true", "for", "if", "é-1"]),
+            1 => self.one_of(&["1", "0.5", "1e3", "00", "1.2.3", "7e", "1.e2"]),
+            2 => self.one_of(&[
                 "\"\"",
                 "\"a\"",
                 "\"$\"",
@@ -90,42 +96,47 @@ impl Grammar {
                 "\"$${\"",
                 "\"\\u12\"",
             ]),
-            3 => self.words(&[
+            3 => self.one_of(&[
                 "a.0", "a.0.1", "a.*.b", "a[*].b", "a.*[0]", "a.*.0", "a.*.*", "a[*]...",
             ]),
+            // A binary operation.
             4 | 5 => {
                 self.value(inner);
-                self.gap();
-                self.words(&[
+                self.space();
+                self.one_of(&[
                     "+", "-", "*", "/", "%", "==", "!=", "<", ">=", "&&", "||", "=", "&", "=>",
                 ]);
-                self.gap();
+                self.space();
                 self.value(inner);
             }
+            // A conditional.
             6 => {
                 for part in ["?", ":", ""] {
                     self.value(inner);
-                    self.gap();
+                    self.space();
                     self.text += part;
-                    self.gap();
+                    self.space();
                 }
             }
+            // A unary operation.
             7 => {
-                self.words(&["-", "!", "- ", "!!", "+"]);
+                self.one_of(&["-", "!", "- ", "!!", "+"]);
                 self.value(inner);
             }
+            // Parentheses, a tuple, a function call or an object.
             8 | 9 => self.enclosed("(", ")", 1, inner),
             10 | 11 => self.enclosed("[", "]", 3, inner),
             12 => {
-                self.words(&["f", "p::f", "p::q::f", "p:: f "]);
+                self.one_of(&["f", "p::f", "p::q::f", "p:: f "]);
                 self.enclosed("(", ")", 2, inner);
             }
             13 | 14 => self.object(inner),
+            // A `for` expression.
             15 => {
                 let object = self.random.below(2) == 0;
                 self.text += if object { "{" } else { "[" };
-                self.gap();
-                self.words(&[
+                self.space();
+                self.one_of(&[
                     "for k in ",
                     "for k, v in ",
                     "for\nk in ",
@@ -133,28 +144,29 @@ impl Grammar {
                     "for in ",
                 ]);
                 self.value(inner);
-                self.gap();
+                self.space();
                 self.text += ":";
-                self.gap();
+                self.space();
                 self.value(inner);
                 if object || self.random.below(9) == 0 {
-                    self.gap();
-                    self.words(&["=>", "=>", "=>", "=>", "="]);
-                    self.gap();
+                    self.space();
+                    self.one_of(&["=>", "=>", "=>", "=>", "="]);
+                    self.space();
                     self.value(inner);
-                    self.words(&["", "", "..."]);
+                    self.one_of(&["", "", "..."]);
                 }
                 if self.random.below(2) == 0 {
-                    self.gap();
+                    self.space();
                     self.text += " if ";
                     self.value(inner);
                 }
-                self.gap();
+                self.space();
                 self.text += if object { "}" } else { "]" };
             }
+            // An attribute access, an index or a splat.
             16 => {
                 self.value(inner);
-                self.words(&[
+                self.one_of(&[
                     ".x",
                     "[0]",
                     " . y",
@@ -167,24 +179,26 @@ impl Grammar {
                     "\n.x",
                 ]);
             }
+            // A quoted template.
             17 | 18 => {
                 self.text += "\"";
                 for _ in 0..self.random.below(3) {
-                    self.words(&["x ", "$", "%", "${", "%{", "${~ ", "\\\\", "$${", "\n"]);
+                    self.one_of(&["x ", "$", "%", "${", "%{", "${~ ", "\\\\", "$${", "\n"]);
                     if self.text.ends_with(['{', ' ']) && self.text.contains("${") {
                         self.value(inner);
-                        self.words(&["}", "}", "}", " ~}", "~ }", ""]);
+                        self.one_of(&["}", "}", "}", " ~}", "~ }", ""]);
                     }
                 }
                 self.text += "\"";
             }
+            // A heredoc.
             _ => {
-                self.words(&["<<E\n", "<<-E\n", "<<E \n"]);
-                self.words(&["", "x\n", "  $\n", "%%{ if\n", "E x\n"]);
+                self.one_of(&["<<E\n", "<<-E\n", "<<E \n"]);
+                self.one_of(&["", "x\n", "  $\n", "%%{ if\n", "E x\n"]);
                 self.text += "${";
                 self.value(inner);
-                self.words(&["}\n", "}\n", "}"]);
-                self.words(&["E\n", "E\n", "  E  \n", "E", "EE\n"]);
+                self.one_of(&["}\n", "}\n", "}"]);
+                self.one_of(&["E\n", "E\n", "  E  \n", "E", "EE\n"]);
             }
         }
     }
@@ -193,51 +207,54 @@ impl Grammar {
     /// `count`.
     fn enclosed(&mut self, open: &str, close: &str, count: usize, depth: usize) {
         self.text += open;
-        self.gap();
+        self.space();
         let count = match count {
             1 => 1,
             _ => self.random.below(count),
         };
         for index in 0..count {
             self.value(depth);
-            self.gap();
+            self.space();
             if index + 1 < count {
-                self.words(&[",", ",", ",", ",", ",", ""]);
-                self.gap();
+                self.one_of(&[",", ",", ",", ",", ",", ""]);
+                self.space();
             }
         }
-        self.words(&["", "", "", "", "", ",", "..."]);
-        self.gap();
+        self.one_of(&["", "", "", "", "", ",", "..."]);
+        self.space();
         self.text += close;
     }
 
     fn object(&mut self, depth: usize) {
         self.text += "{";
-        self.gap();
+        self.space();
         for _ in 0..self.random.below(4) {
             match self.random.below(4) {
                 0 => self.value(depth),
-                _ => self.words(&["a", "b", "\"c\"", "(d)", "true", "5", "x-y"]),
+                _ => self.one_of(&["a", "b", "\"c\"", "(d)", "true", "5", "x-y"]),
             }
-            self.words(&[" = ", " : ", "=", ":", " =\n", " == "]);
+            self.one_of(&[" = ", " : ", "=", ":", " =\n", " == "]);
             self.value(depth);
-            self.words(&[",", "\n", ", ", "\n\n", ",\n", " # c\n", "", "\n,"]);
+            self.one_of(&[",", "\n", ", ", "\n\n", ",\n", " # c\n", "", "\n,"]);
         }
-        self.gap();
+        self.space();
         self.text += "}";
     }
 
+    /// Appends one to three attributes or blocks.
     fn body(&mut self, depth: usize) {
         for _ in 0..self.random.below(3) + 1 {
-            self.words(&["", "  ", "# c\n", "/* c */", "\n"]);
+            self.one_of(&["", "  ", "# c\n", "/* c */", "\n"]);
             match self.random.below(if depth == 0 { 3 } else { 5 }) {
+                // An attribute.
                 0..3 => {
-                    self.words(&["a", "b", "c", "d"]);
-                    self.words(&[" = ", " = ", " = ", "=", " =\n", " : "]);
+                    self.one_of(&["a", "b", "c", "d"]);
+                    self.one_of(&[" = ", " = ", " = ", "=", " =\n", " : "]);
                     self.value(2);
                 }
+                // A block.
                 _ => {
-                    self.words(&[
+                    self.one_of(&[
                         "x",
                         r#"x "y""#,
                         "x y",
@@ -246,14 +263,14 @@ impl Grammar {
                         "\"x\"",
                         "x\n",
                     ]);
-                    self.words(&[" {\n", " {\n", " {\n", " {\n", " { ", "{}", " = {\n"]);
+                    self.one_of(&[" {\n", " {\n", " {\n", " {\n", " { ", "{}", " = {\n"]);
                     if !self.text.ends_with('}') {
                         self.body(depth - 1);
-                        self.words(&["}", "}", "}", "}", " }", ""]);
+                        self.one_of(&["}", "}", "}", "}", " }", ""]);
                     }
                 }
             }
-            self.words(&[
+            self.one_of(&[
                 "\n", "\n", "\n", "\n", "\n", " # c\n", " ", ",\n", ";\n", "\r\n", "\r",
             ]);
         }
@@ -268,6 +285,7 @@ fn parser_agrees_with_terraform_on_which_random_inputs_are_valid() {
         text: String::new(),
     };
     let trials = crate::language::syntax::corpus::trials(TRIALS);
+    // Start with the valid expressions from the parent module's grammar test.
     let table = crate::language::syntax::TABLE
         .iter()
         .map(|(text, _)| format!("a = {text}\n"));
@@ -282,6 +300,7 @@ fn parser_agrees_with_terraform_on_which_random_inputs_are_valid() {
             grammar.text += "\n";
         }
         let mut text = std::mem::take(&mut grammar.text);
+        // Delete a character from about a quarter of the inputs.
         if grammar.random.below(4) == 0 {
             let at = grammar.random.below(text.len());
             if text.is_char_boundary(at) && text.is_char_boundary(at + 1) {
@@ -290,22 +309,27 @@ fn parser_agrees_with_terraform_on_which_random_inputs_are_valid() {
         }
         texts.push(text);
     }
+    // The recording only applies to the default number of trials.
     let invalid = if trials == TRIALS {
         terraform::recorded("invalid_texts", || find_invalid(&texts))
     } else {
         find_invalid(&texts)
     };
-    let mut wrong = String::new();
+    let mut disagreements = String::new();
     for (index, text) in texts.iter().enumerate() {
         let errors = file(text).syntax_errors();
         let is_valid = !invalid.contains(&index);
         if errors.is_empty() != is_valid {
-            let _ = writeln!(wrong, "{text:?}\n  Terraform: {is_valid}; {errors:?}");
+            let _ = writeln!(
+                disagreements,
+                "{text:?}\n  Terraform: {is_valid}; {errors:?}"
+            );
         }
     }
+    // The comparison would prove little if nearly every input were invalid.
     let valid = texts.len() - invalid.len();
     assert!(valid * 10 > texts.len(), "{valid} valid texts are too few");
-    assert!(wrong.is_empty(), "{wrong}");
+    assert!(disagreements.is_empty(), "{disagreements}");
 }
 
 /// Renders a template in which `local.x` is `X`, `local.t` is true, and `local.l` is a list of `1`
@@ -335,8 +359,16 @@ fn rendered(parts: &[TemplatePart], v: &str) -> String {
     text
 }
 
-/// Appends the content of a random, valid template to `text`. A dot is inserted after a trailing
-/// `$` or `%`, which could otherwise escape the next interpolation or directive.
+/// Appends a dot after a trailing `$` or `%`, which could otherwise escape the next interpolation
+/// or directive.
+fn prevent_escape(text: &mut String) {
+    if text.ends_with(['$', '%']) {
+        *text += ".";
+    }
+}
+
+/// Appends the content of a random, valid template to `text`: literals, interpolations, and `if`
+/// and `for` directives that are nested at most `depth` levels deep.
 fn template(random: &mut Random, depth: usize, heredoc: bool, text: &mut String) {
     let literals = [
         "a", " ", "  ", "\t", "$", "%", "$$", "$${a}", "%%{b", "E", "\\n", "é", "\u{a0}", "}",
@@ -349,39 +381,27 @@ fn template(random: &mut Random, depth: usize, heredoc: bool, text: &mut String)
             0..4 => *text += random.pick(&literals),
             4 | 5 if heredoc => *text += random.pick(&["\n", "\n  ", "\n\n", "\n \t", "\r\n "]),
             4..8 => {
-                if text.ends_with(['$', '%']) {
-                    *text += ".";
-                }
+                prevent_escape(text);
                 *text += &format!("${opening}local.x{closing}");
             }
             8 => {
-                if text.ends_with(['$', '%']) {
-                    *text += ".";
-                }
+                prevent_escape(text);
                 let condition = random.pick(&["local.t", "!local.t"]);
                 *text += &format!("%{opening}if {condition}{closing}");
                 template(random, depth - 1, heredoc, text);
                 if random.below(2) == 0 {
-                    if text.ends_with(['$', '%']) {
-                        *text += ".";
-                    }
+                    prevent_escape(text);
                     *text += random.pick(&["%{else}", "%{~ else ~}", "%{ else ~}"]);
                     template(random, depth - 1, heredoc, text);
                 }
-                if text.ends_with(['$', '%']) {
-                    *text += ".";
-                }
+                prevent_escape(text);
                 *text += random.pick(&["%{endif}", "%{~ endif ~}", "%{ endif ~}"]);
             }
             _ => {
-                if text.ends_with(['$', '%']) {
-                    *text += ".";
-                }
+                prevent_escape(text);
                 *text += &format!("%{opening}for v in local.l{closing}");
                 template(random, depth - 1, heredoc, text);
-                if text.ends_with(['$', '%']) {
-                    *text += ".";
-                }
+                prevent_escape(text);
                 *text += random.pick(&["${v}", "${~v~}"]);
                 *text += random.pick(&["%{endfor}", "%{~ endfor ~}", "%{ endfor ~}"]);
             }
@@ -390,7 +410,7 @@ fn template(random: &mut Random, depth: usize, heredoc: bool, text: &mut String)
 }
 
 #[test]
-fn terraform_renders_templates_the_same_way() {
+fn random_templates_render_to_the_same_text_as_in_terraform() {
     let mut random = Random(11);
     let count = 600;
     let mut texts = Vec::new();
@@ -409,6 +429,8 @@ fn terraform_renders_templates_the_same_way() {
         }
         texts.push(text);
     }
+    // Put each template in a local, and evaluate them all in one `terraform console` call. Base64
+    // keeps the console from escaping the result.
     let mut module = String::from(indoc! {r#"
         locals {
           x = "X"
@@ -426,29 +448,29 @@ fn terraform_renders_templates_the_same_way() {
         let folder = tempfile::tempdir().unwrap();
         std::fs::write(folder.path().join("main.tf"), &module).unwrap();
         let input = format!("base64encode(jsonencode([{}]))\n", all.join(", "));
-        let output = run(folder.path(), &["console", "-no-color"], &input);
+        let output = run_terraform(folder.path(), &["console", "-no-color"], &input);
         let encoded = output.lines().find(|it| it.starts_with('"'));
         let encoded = encoded.unwrap_or_else(|| panic!("{output}"));
         let values = BASE64_STANDARD.decode(encoded.trim_matches('"')).unwrap();
         serde_json::from_slice(&values).unwrap()
     });
     assert_eq!(values.len(), count);
-    let mut wrong = String::new();
+    let mut disagreements = String::new();
     for (text, value) in texts.iter().zip(&values) {
         let file = file(&format!("a = {text}\n"));
         let body = file.top_level();
         let ExpressionKind::Template(template) = &body.attribute("a").unwrap().kind else {
             panic!("{text}: {:?}", body.errors);
         };
-        let mine = rendered(&template.parts, "");
-        if mine != *value {
+        let ours = rendered(&template.parts, "");
+        if ours != *value {
             let _ = writeln!(
-                wrong,
-                "{text:?}\n  Terraform: {value:?}\n  here:      {mine:?}"
+                disagreements,
+                "{text:?}\n  Terraform: {value:?}\n  here:      {ours:?}"
             );
         }
     }
-    assert!(wrong.is_empty(), "{wrong}");
+    assert!(disagreements.is_empty(), "{disagreements}");
 }
 
 #[test]
@@ -469,18 +491,19 @@ fn parser_agrees_with_terraform_on_which_real_files_are_valid() {
             .map(|index| name(&files[index].0))
             .collect()
     };
+    // The recording only covers the files in this repository.
     let invalid = if std::env::var_os("GANTRYCD_HCL_CORPUS").is_none() {
         terraform::recorded("invalid_files", ask_terraform)
     } else {
         ask_terraform()
     };
-    let mut wrong = String::new();
+    let mut disagreements = String::new();
     for (path, source) in &files {
         let errors = HclFile::from_source(source.clone()).syntax_errors();
         let is_valid = !invalid.contains(&name(path));
         if errors.is_empty() != is_valid {
-            let _ = writeln!(wrong, "{}: {is_valid}; {errors:?}", path.display());
+            let _ = writeln!(disagreements, "{}: {is_valid}; {errors:?}", path.display());
         }
     }
-    assert!(wrong.is_empty(), "{wrong}");
+    assert!(disagreements.is_empty(), "{disagreements}");
 }

@@ -1,4 +1,5 @@
-//! Tests that a state file is reloaded if it changed while it was being read.
+//! Tests that a state file is reloaded if it changed while it was being read. A change is detected
+//! by comparing the file's *stamp* (its metadata) with the one from the last read.
 
 use std::fs;
 use std::path::Path;
@@ -28,12 +29,15 @@ fn a_state_that_is_replaced_during_the_read_is_read_again() {
     let directory = tempfile::tempdir().unwrap();
     let path: Arc<Path> = directory.path().join("terraform.tfstate").into();
     fs::write(&path, state_json(&["a"])).unwrap();
+    // The first load uses a custom loader, which overwrites the file right after reading it, as an
+    // apply might.
     let (old, _) = reload_state_with(&path, None, |_, previous| {
         let loaded = load_state(state::read(&fs::read(&path).unwrap()), previous.clone());
-        // Simulate an apply that finishes just after the content was read.
         fs::write(&path, state_json(&["a", "b"])).unwrap();
         loaded
     });
+    // That load only saw one VPC (a row is a resource instance), but its stamp is out of date, so
+    // the next reload finds both.
     assert_eq!(old.loaded.state.as_ref().unwrap().rows.len(), 1);
     assert_ne!(old.stamp, FileStamp::from_path(&path));
     let (new, _) = reload_state(&path, Some(old), None);

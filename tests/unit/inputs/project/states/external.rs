@@ -1,5 +1,9 @@
 //! Tests for the `external` blocks in `gantrycd.hcl`, which load state from outside the workspace,
 //! such as another repository's cached state. Those stacks are named `LABEL:STACK`.
+//!
+//! In a fixture, `#- path` starts a file. A state line such as `aws_vpc.v id=x` is a resource
+//! instance with its identity tag (`id=`) or ARN (`arn=`). `^^^ code: text` expects a finding on
+//! the line above whose message contains `text`.
 
 use std::path::Path;
 
@@ -8,7 +12,7 @@ use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 
 /// Opens the fixture's `here` directory as the workspace, and returns the names of its stacks.
-fn stacks(text: &str) -> Vec<String> {
+fn stack_names(text: &str) -> Vec<String> {
     let fixture = Fixture::new(text);
     let registry = std::sync::Arc::new(gantrycd_identity::IdentityRegistry::built_in());
     let mut workspace = gantrycd_inputs::project::Workspace::open(&fixture.path("here"), registry);
@@ -20,15 +24,18 @@ fn stacks(text: &str) -> Vec<String> {
         .collect()
 }
 
-/// Returns the JSON for the empty cached state of the stack `name`.
-fn inventory(name: &str, lineage: &str, serial: u32) -> String {
+/// Returns the JSON of a cached state without resources, which records its stack as `name`.
+fn cached_state(name: &str, lineage: &str, serial: u32) -> String {
     format!(
         r#"{{"version": 1, "name": "{name}", "state": {{"lineage": "{lineage}", "serial": {serial}}}, "resources": []}}"#
     )
 }
 
+/// A state that doesn't record a stack name is named after its file. `billing/other.json` and
+/// `shared/deep/net.tfstate` match no glob, so they aren't loaded.
 #[test]
 fn external_states_are_prefixed_with_their_block_name() {
+    let invoices = cached_state("live/invoices", "l", 1);
     let text = formatdoc! {r#"
         #- here/gantrycd.hcl
         states {{
@@ -46,7 +53,7 @@ fn external_states_are_prefixed_with_their_block_name() {
         #- here/a/terraform.tfstate
         aws_vpc.v id=x
         #- billing/.gantrycd/state/live/invoices.json
-        {}
+        {invoices}
         #- billing/.gantrycd/state/unnamed.json
         {{"version": 1, "resources": []}}
         #- billing/other.json
@@ -55,20 +62,24 @@ fn external_states_are_prefixed_with_their_block_name() {
         aws_vpc.v id=y
         #- shared/deep/net.tfstate
         aws_vpc.v id=z
-    "#, inventory("live/invoices", "l", 1)};
+    "#};
     assert_eq!(
-        stacks(&text),
+        stack_names(&text),
         ["a", "billing:live/invoices", "billing:unnamed", "files:net"]
     );
 }
 
-/// The workspace's own copy is preferred, and then the highest serial. The state in `e` is a
-/// different one whose name is taken, so it is named after its path.
+/// Of several copies, the workspace's own wins (`a`), and otherwise the one with the highest serial
+/// (`x:new`). The state in `e` has another lineage but also calls itself `new`, so it is named
+/// after its path instead.
 #[test]
 fn copies_of_a_state_with_the_same_lineage_are_one_stack() {
-    let (ours, copy_of_ours) = (inventory("a", "ours", 1), inventory("a", "ours", 2));
-    let (older, newer) = (inventory("old", "theirs", 1), inventory("new", "theirs", 3));
-    let same_name = inventory("new", "another", 3);
+    let (ours, copy_of_ours) = (cached_state("a", "ours", 1), cached_state("a", "ours", 2));
+    let (older, newer) = (
+        cached_state("old", "theirs", 1),
+        cached_state("new", "theirs", 3),
+    );
+    let same_name = cached_state("new", "another", 3);
     let text = formatdoc! {r#"
         #- here/gantrycd.hcl
         states {{
@@ -87,9 +98,14 @@ fn copies_of_a_state_with_the_same_lineage_are_one_stack() {
         #- e/.gantrycd/state/same.json
         {same_name}
     "#};
-    assert_eq!(stacks(&text), ["a", "x:e/.gantrycd/state/same", "x:new"]);
+    assert_eq!(
+        stack_names(&text),
+        ["a", "x:e/.gantrycd/state/same", "x:new"]
+    );
 }
 
+/// Both buckets are also in the external state, but `ignored` isn't reported, because that state
+/// records an ignore comment for it.
 #[test]
 fn duplicate_of_an_object_in_external_state_is_reported() {
     check(indoc! {r#"
@@ -121,8 +137,9 @@ fn duplicate_of_an_object_in_external_state_is_reported() {
 fn only_directories_that_can_match_the_glob_are_visited() {
     let root = Path::new("/w/here");
     let external = |path: &str| ExternalBlock::new(root, "x", path).unwrap();
-    let beside = external("../*-infra/.gantrycd/state/**/*.json");
-    assert_eq!(beside.base, Path::new("/w"));
+    let siblings = external("../*-infra/.gantrycd/state/**/*.json");
+    // The search starts at `base`, the part of the path before the first wildcard.
+    assert_eq!(siblings.base, Path::new("/w"));
     // Each case is a directory name, its depth below `base`, and whether it may contain a match.
     for (name, depth, expected) in [
         ("w", 0, true),
@@ -133,17 +150,21 @@ fn only_directories_that_can_match_the_glob_are_visited() {
         ("state", 3, true),
         ("anything", 4, true),
         ("anything", 9, true),
+        // Even `**` skips directories that never hold state.
         (".git", 9, false),
     ] {
-        assert_eq!(beside.may_contain(name, depth), expected, "{name}");
+        assert_eq!(siblings.may_contain(name, depth), expected, "{name}");
     }
+    // Without `**`, the search stays at the depth of the pattern.
     let flat = external("/shared/*.tfstate");
     assert_eq!(flat.base, Path::new("/shared"));
     assert!(flat.may_contain("a.tfstate", 1));
     assert!(!flat.may_contain("deep", 1) && !flat.may_contain("a.tfstate", 2));
+    // A path without wildcards matches only itself.
     let one = external("../a/one.json");
     assert!(one.matches(Path::new("/w/a/one.json")));
     assert!(!one.matches(Path::new("/w/a/another.json")));
+    // The alternatives in braces may have different depths.
     let grouped = external("../{a/b,c}/*.json");
     assert!(grouped.may_contain("a", 1) && grouped.may_contain("b", 2));
     assert!(grouped.matches(Path::new("/w/a/b/x.json")));

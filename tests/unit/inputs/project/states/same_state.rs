@@ -1,5 +1,9 @@
-//! Tests for deciding whether two stacks use the same state. Both stacks in each test manage the
-//! same bucket, which is only a duplicate if their states are known to be different.
+//! Tests for deciding whether two stacks use the same state. The answer is `Same`, `Different`, or
+//! `MayBeSame` with a reason. Both stacks manage the same bucket, which is only reported as a
+//! duplicate if their states are known to be different.
+//!
+//! In a fixture, `#- path` starts a file. The stack `a@prod` is directory `a` with the Terraform
+//! workspace or backend file `prod`.
 
 use gantrycd_inputs::project::SameState;
 use gantrycd_inputs::project::SameState::{Different, MayBeSame, Same};
@@ -7,11 +11,13 @@ use gantrycd_inputs::project::SameStateReason::*;
 use gantrycd_support::fixture::{Fixture, state_json};
 use indoc::{formatdoc, indoc};
 
+/// A backend that specifies the state's address: its bucket and key.
 const FULL_BACKEND: &str = indoc! {r#"
     backend "s3" {
       bucket = "states"
       key = "k"
     }"#};
+/// A backend that leaves the state's location to `terraform init -backend-config`.
 const PARTIAL_BACKEND: &str = r#"backend "s3" {}"#;
 /// The bucket's line in a fixture's state file.
 const BUCKET: &str = "aws_s3_bucket.b arn=arn:aws:s3:::shop";
@@ -28,14 +34,15 @@ fn stack(directory: &str, backend: &str) -> String {
     "}
 }
 
-/// Returns the fixture text for the state file `PATH.tfstate`, with the resource instances in
-/// `rows`.
-fn state(path: &str, lineage: &str, rows: &str) -> String {
-    format!("#- {path}.tfstate\n{}\n", state_json(lineage, rows))
+/// Returns the fixture text for the state file at `path`, with one resource instance for each line
+/// of `instances`.
+fn state(path: &str, lineage: &str, instances: &str) -> String {
+    format!("#- {path}\n{}\n", state_json(lineage, instances))
 }
 
-/// Compares the states of the two named stacks, and checks that a duplicate is reported exactly if
-/// they are different.
+/// Builds a workspace from `files`, and compares the first named stack's state with the second's.
+/// The order matters, because some reasons only hold in one direction. Also checks that a duplicate
+/// is reported if and only if the states are different.
 #[track_caller]
 fn check(files: &[&str], names: [&str; 2], expected: SameState) {
     let fixture = Fixture::new(&files.concat());
@@ -49,19 +56,22 @@ fn check(files: &[&str], names: [&str; 2], expected: SameState) {
 #[test]
 fn same_backend_address_and_lineage_mean_the_same_state() {
     let (a, b) = (stack("a", FULL_BACKEND), stack("b", FULL_BACKEND));
-    let of_a = state("a/terraform", "l", BUCKET);
-    check(&[&a, &b, &of_a], ["b", "a"], MayBeSame(Address));
+    let state_of_a = state("a/terraform.tfstate", "l", BUCKET);
+    // Without the state of `b`, only the addresses can be compared.
+    check(&[&a, &b, &state_of_a], ["b", "a"], MayBeSame(Address));
+    // Once both states are available, their lineages decide.
     for (lineage, expected) in [("l", Same), ("other", Different)] {
-        let of_b = state("b/terraform", lineage, BUCKET);
-        check(&[&a, &b, &of_a, &of_b], ["b", "a"], expected);
+        let state_of_b = state("b/terraform.tfstate", lineage, BUCKET);
+        check(&[&a, &b, &state_of_a, &state_of_b], ["b", "a"], expected);
     }
     let other_key = b.replace("\"k\"", "\"b\"");
-    check(&[&a, &other_key, &of_a], ["b", "a"], Different);
+    check(&[&a, &other_key, &state_of_a], ["b", "a"], Different);
 }
 
-/// `init -backend-config` can give each stack a different location.
+/// `terraform init -backend-config` can give each stack a different location.
 #[test]
 fn identical_partial_backends_do_not_imply_the_same_state() {
+    // This backend is partial too, since it sets no `prefix`.
     let gcs = r#"backend "gcs" { bucket = "states" }"#;
     let (a, b) = (stack("a", gcs), stack("b", gcs));
     check(&[&a, &b], ["b", "a"], Different);
@@ -71,42 +81,56 @@ fn identical_partial_backends_do_not_imply_the_same_state() {
 }
 
 #[test]
-fn standalone_state_file_may_be_a_copy_of_the_state_of_an_unfetched_stack() {
-    let (a, download) = (stack("a", PARTIAL_BACKEND), state("copy", "l", BUCKET));
+fn lone_state_file_may_belong_to_a_stack_that_has_no_state() {
+    let (a, download) = (
+        stack("a", PARTIAL_BACKEND),
+        state("copy.tfstate", "l", BUCKET),
+    );
     check(&[&a, &download], ["a", "copy"], MayBeSame(StateOnly));
-    let own = state("a/terraform", "own", BUCKET);
-    check(&[&a, &download, &own], ["a", "copy"], Different);
+    // Once `a` has a state with another lineage, the file can no longer be a copy of it.
+    let own_state = state("a/terraform.tfstate", "own", BUCKET);
+    check(&[&a, &download, &own_state], ["a", "copy"], Different);
 }
 
 #[test]
 fn empty_default_workspace_is_not_a_duplicate_of_a_named_workspace() {
     let a = stack("a", PARTIAL_BACKEND);
-    let prod = state("a/terraform.tfstate.d/prod/terraform", "prod", BUCKET);
-    for (rows, expected) in [("", MayBeSame(DefaultWorkspace)), (BUCKET, Different)] {
-        let default = state("a/terraform", "default", rows);
+    let prod = state(
+        "a/terraform.tfstate.d/prod/terraform.tfstate",
+        "prod",
+        BUCKET,
+    );
+    // The `default` workspace may be unused, unless its state contains the bucket too.
+    for (instances, expected) in [("", MayBeSame(DefaultWorkspace)), (BUCKET, Different)] {
+        let default = state("a/terraform.tfstate", "default", instances);
         check(&[&a, &prod, &default], ["a", "a@prod"], expected);
     }
 }
 
 #[test]
-fn the_state_of_a_directory_may_belong_to_a_backend_file() {
-    let (a, prod) = (
-        stack("a", PARTIAL_BACKEND),
-        "#- a/prod.tfbackend\nkey = \"p\"\n",
+fn stack_from_a_backend_file_may_share_the_state_found_in_its_directory() {
+    let a = stack("a", PARTIAL_BACKEND);
+    let prod = "#- a/prod.tfbackend\nkey = \"p\"\n";
+    let own_state = state("a/terraform.tfstate", "l", BUCKET);
+    check(
+        &[&a, prod, &own_state],
+        ["a@prod", "a"],
+        MayBeSame(BackendFile),
     );
-    let own = state("a/terraform", "l", BUCKET);
-    check(&[&a, prod, &own], ["a@prod", "a"], MayBeSame(BackendFile));
+    // Two backend files with different keys select different states.
     let dev = "#- a/dev.tfbackend\nkey = \"d\"\n";
     check(&[&a, prod, dev], ["a@prod", "a@dev"], Different);
 }
 
+/// Terraform ignores the backend of a child module, so `a` may never be applied on its own.
 #[test]
 fn called_module_with_a_backend_but_no_state_is_not_a_duplicate_of_its_caller() {
     let (a, caller) = (
         stack("a", r#"backend "s3" { key = "a" }"#),
         stack("caller", PARTIAL_BACKEND),
     );
-    // Drop the caller's own bucket, so that it only manages the one in the module.
+    // Drop the caller's own bucket. `call` is appended to its `main.tf` instead, so that it only
+    // manages the bucket in the module.
     let caller = caller.split("resource").next().unwrap();
     let call = "module \"a\" { source = \"../a\" }\n";
     check(
@@ -114,7 +138,8 @@ fn called_module_with_a_backend_but_no_state_is_not_a_duplicate_of_its_caller() 
         ["a", "caller"],
         MayBeSame(CalledModule),
     );
-    let own = state("a/terraform", "l", BUCKET);
+    let own = state("a/terraform.tfstate", "l", BUCKET);
+    // A state shows that `a` is also applied on its own.
     check(&[&a, caller, call, &own], ["a", "caller"], Different);
 }
 
@@ -122,9 +147,11 @@ fn called_module_with_a_backend_but_no_state_is_not_a_duplicate_of_its_caller() 
 fn called_module_with_an_empty_backend_is_a_stack_only_if_it_has_state() {
     let files = stack("a", PARTIAL_BACKEND) + &stack("caller", FULL_BACKEND);
     let call = "module \"a\" { source = \"../a\" }\n";
-    let own = state("a/terraform", "l", BUCKET);
-    for (more, is_stack) in [("", true), (call, false), (&format!("{call}{own}"), true)] {
-        let snapshot = Fixture::new(&format!("{files}{more}")).snapshot();
-        assert_eq!(snapshot.stack_id("a").is_some(), is_stack, "{more}");
+    let own = state("a/terraform.tfstate", "l", BUCKET);
+    // `a` is a stack at first, stops being one when `caller/main.tf` calls it, and becomes one
+    // again when it has state.
+    for (appended, is_stack) in [("", true), (call, false), (&format!("{call}{own}"), true)] {
+        let snapshot = Fixture::new(&format!("{files}{appended}")).snapshot();
+        assert_eq!(snapshot.stack_id("a").is_some(), is_stack, "{appended}");
     }
 }

@@ -1,5 +1,8 @@
-//! Tests that `.tfvars` files aren't trusted when a stack runs in a remote service such as HCP
-//! Terraform, whose workspace variables can override them.
+//! Tests that automatically loaded `.tfvars` files aren't trusted when a stack runs in a remote
+//! service such as HCP Terraform, whose workspace variables can override them.
+//!
+//! In the fixture, `#- path` starts a file. The state contains one bucket, which the next apply
+//! destroys if `var.on` is false.
 
 use gantrycd_plan::Action;
 use gantrycd_support::fixture::Fixture;
@@ -9,18 +12,22 @@ use indoc::{formatdoc, indoc};
 /// and whether the bucket is predicted to be destroyed.
 #[test]
 fn auto_loaded_tfvars_do_not_prove_a_destroy_with_a_cloud_or_remote_backend() {
-    let passed = indoc! {r#"
+    let var_files_setting = indoc! {r#"
         #- gantrycd.hcl
         stack "a" { var_files = ["x.tfvars"] }
     "#};
-    let given = "#- gantrycd.hcl\nvariables = { on = false }\n";
+    let variables_setting = "#- gantrycd.hcl\nvariables = { on = false }\n";
     for (backend, file, settings, is_destroyed) in [
+        // With an ordinary backend, the file is trusted.
         (r#"backend "s3""#, "x.auto.tfvars", "", true),
+        // A workspace variable might turn the bucket back on.
         ("cloud", "x.auto.tfvars", "", false),
         ("cloud", "terraform.tfvars", "", false),
         (r#"backend "remote""#, "x.auto.tfvars", "", false),
-        ("cloud", "x.tfvars", passed, true),
-        ("cloud", "x.auto.tfvars", given, true),
+        // A file passed with `-var-file` takes precedence over workspace variables, and so does a
+        // value in our settings.
+        ("cloud", "x.tfvars", var_files_setting, true),
+        ("cloud", "x.auto.tfvars", variables_setting, true),
     ] {
         let fixture = Fixture::new(&formatdoc! {r#"
             #- a/main.tf
@@ -34,7 +41,9 @@ fn auto_loaded_tfvars_do_not_prove_a_destroy_with_a_cloud_or_remote_backend() {
             #- a/terraform.tfstate
             aws_s3_bucket.b[0] arn=arn:aws:s3:::files
             {settings}"#});
-        let action = fixture.snapshot().stacks.plan_at(0).rows[0].change.action;
+        let snapshot = fixture.snapshot();
+        let bucket = &snapshot.stacks.plan_at(0).rows[0];
+        let action = bucket.change.action;
         assert_eq!(action == Action::Destroy, is_destroyed, "{backend} {file}");
     }
 }
