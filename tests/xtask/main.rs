@@ -1,13 +1,15 @@
-//! Maintenance tasks for contributors, which require Unix. `cargo xtask` lists them, and
-//! `cargo xtask NAME` runs one.
+//! Maintenance tasks for contributors, which require Unix. `cargo xtask` lists them, and `cargo
+//! xtask NAME` runs one. Most are *recorders*, which run slow tools such as Terraform and save the
+//! output for the tests to replay.
 
 mod clones;
 mod recorders;
 mod tasks;
+// The tasks share their fixtures and helpers with the tests that replay the recordings.
 #[allow(
     dead_code,
     unused_imports,
-    reason = "without a harness, the compiler drops the tests"
+    reason = "this binary has no test harness, so code that only the tests use looks unused"
 )]
 #[path = "../real/tools/mod.rs"]
 mod tools;
@@ -24,13 +26,13 @@ Usage: cargo xtask NAME
 Run a recorder after you change its input or a pinned version. It replaces files
 in tests/data/recordings, so read the diff before you commit it.
 
-Run .ci/install-programs first. If a task needs a file of versions, also run
-.ci/install-programs FILE.
+Run .ci/install-programs first. If a task lists a versions file under 'Needs',
+also run .ci/install-programs FILE.
 
-Variables:
-  GANTRYCD_MODULE_CLONES  a folder with a clone terraform-aws-NAME.git of each called module
-  GANTRYCD_SEEDS          generated changes, such as 'outputs-0..200 objects-7'
-  GANTRYCD_WORKSPACES     the folder for the repositories of the seeds
+Environment variables:
+  GANTRYCD_MODULE_CLONES  a folder with a clone of each public module, as terraform-aws-NAME.git
+  GANTRYCD_SEEDS          which random changes to generate, such as 'outputs-0..200 objects-7'
+  GANTRYCD_WORKSPACES     the folder in which write_the_seeds creates its repositories
 
 Tasks:";
 

@@ -1,5 +1,6 @@
-//! Tasks that run Terraform, OpenTofu, Terragrunt and real providers to produce the recordings that
-//! `tests/real/tools` replays.
+//! Tasks that run Terraform, OpenTofu, Terragrunt and real providers, and save the results in
+//! `tests/data/recordings`. The real runs take minutes, so the tests in `tests/real/tools` compare
+//! gantrycd-ls with these recordings instead. Run a task with `cargo xtask NAME`.
 
 pub mod arns;
 pub mod edits;

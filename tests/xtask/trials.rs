@@ -1,5 +1,6 @@
-//! Checks that run as tasks because they need clones of public modules. Unlike the recorders, they
-//! save nothing.
+//! Checks that run through `cargo xtask` instead of `cargo test`, because they need local clones of
+//! public Terraform modules in `GANTRYCD_MODULE_CLONES`. Unlike the tasks in `recorders`, they save
+//! nothing.
 
 pub mod large_move;
 pub mod organization;

@@ -1,5 +1,5 @@
-//! Records the ARNs that the real AWS provider assigns, using a sample resource for each ARN
-//! format.
+//! Records the ARNs that the real AWS provider assigns to the resources in `arn_forms.tf`, which
+//! has a sample for each ARN format. A test compares them with the ARNs that gantrycd-ls predicts.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::programs::Tool;
@@ -24,7 +24,8 @@ pub fn record_the_arns() {
     let mut arns = managed_objects(&read_state(&workspace, "."));
     // Resources named `base` only exist so that the samples can refer to them.
     arns.retain(|address, _| !address.contains(".base"));
-    // Mask generated IDs, so that the recording is the same on every run.
+    // Mask generated IDs, so that the recording is the same on every run. These are long
+    // hexadecimal IDs, and the six characters that Secrets Manager appends to a secret's name.
     let random_id = Regex::new("[0-9a-f-]{16,}|(-secret-).{6}$").unwrap();
     for arn in arns.values_mut() {
         *arn = random_id.replace_all(arn, "${1}random").into_owned();

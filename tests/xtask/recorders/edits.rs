@@ -1,7 +1,9 @@
-//! Applies two stacks, `a` and `b`, that manage the same objects, and then edits `b`. Records the
-//! real plan for each edit, and what applying it does to `a`.
+//! Records how editing one stack affects another that manages the same AWS objects, so that a test
+//! can compare the findings of gantrycd-ls with what really happens.
 //!
-//! The edits are grouped into rounds, so that one apply can confirm the effects of several edits.
+//! Stacks `a` and `b` are applied against an AWS emulator, and then `b` is edited. Each edit is
+//! planned on its own, but the edits are applied in groups called *rounds*, so that one slow apply
+//! confirms the effects of many. Each recorded plan is a *case*, named after its edit or round.
 
 mod applies;
 
@@ -19,10 +21,12 @@ use crate::tools::provider::read_state;
 /// An emulated AWS account in which both stacks have been applied, and the cases recorded so far.
 struct Run {
     cloud: Cloud,
+    /// The unedited workspace with both stacks' state, which each plan copies.
     applied: Example,
     cases: Cases,
 }
 
+/// Writes one recording for Terraform and one for OpenTofu.
 pub fn record_the_plans_and_effects() {
     with_each_tool(|tool| {
         let mut cases = run_everyday_rounds(tool);
@@ -31,6 +35,8 @@ pub fn record_the_plans_and_effects() {
     });
 }
 
+/// Runs every round except the full destroy. They can share an account, because only the last one
+/// changes any objects.
 fn run_everyday_rounds(tool: Tool) -> Cases {
     let mut run = Run::start(tool);
     for round in rounds::everyday_rounds() {
@@ -68,7 +74,7 @@ impl Run {
         self.cases.get_mut(round.name).unwrap().effects = Some(effects);
     }
 
-    /// Applies `edits` to a copy of the workspace, records the plan for `b` as the case `name`, and
+    /// Makes `edits` in a copy of the workspace, records the plan for `b` as the case `name`, and
     /// returns the copy. `refresh` is the `-refresh` option for the plan.
     fn plan(&mut self, name: &str, edits: &[Edit], refresh: &str) -> Example {
         let workspace = Example::copy_of(self.applied.root());
@@ -81,6 +87,7 @@ impl Run {
             plan: self.cloud.plan(&workspace.path("b"), &options),
             effects: None,
         };
+        // Exactly one round is meant to fail its plan, because of `prevent_destroy`.
         assert_eq!(case.plan["errored"], name == rounds::REFUSED, "{name}");
         self.cases.insert(name.to_owned(), case);
         workspace

@@ -1,5 +1,8 @@
-//! Records real plans for two stacks, to show the effect of the quick fixes for breaking changes.
-//! The edited stack is planned both before and after the fixes.
+//! Records real plans that show whether the quick fixes of gantrycd-ls make a breaking change safe.
+//!
+//! The edit, `EDITED`, deletes or renames many things in stack `a` that stack `b` needs. The test
+//! in `needed_objects` checks in the recording that the fixed `a` destroys none of them, and that
+//! the plan for `b` stays empty.
 
 use std::collections::BTreeSet;
 
@@ -25,29 +28,31 @@ pub fn record_the_plans_after_fixes() {
         aws.apply(&b);
         let states = ["a", "b"].map(|stack| read_state(&workspace, stack));
         write_files(workspace.root(), EDITED);
+        // Run `terraform get`, because the edit may have changed module calls.
         aws.run(&a, &["get"]);
-        let edited = changes(&aws.plan(&a, &[]));
+        let edited = changed_addresses(&aws.plan(&a, &[]));
         let fixed_files = fix_all_harm(&workspace);
-        let fixed = changes(&aws.plan(&a, &[]));
+        let fixed = changed_addresses(&aws.plan(&a, &[]));
+        // `plan.bin` is the plan that was just saved, with the fixes.
         aws.run(&a, &["apply", "plan.bin"]);
         let recording = Recording {
             states,
             edited,
             fixed_files,
             fixed,
-            other_stack: changes(&aws.plan(&b, &[])),
+            other_stack: changed_addresses(&aws.plan(&b, &[])),
         };
         packed::write_recording(&recording_name(tool), &recording);
     });
 }
 
 /// Groups the addresses in a plan by action, leaving out the resources that don't change.
-fn changes(plan: &Json) -> Changes {
-    let mut actions = actions(plan);
-    actions.remove(r#"["no-op"]"#);
+fn changed_addresses(plan: &Json) -> Changes {
+    let mut by_action = actions(plan);
+    by_action.remove(r#"["no-op"]"#);
     let owned = |addresses: BTreeSet<&str>| addresses.into_iter().map(String::from).collect();
-    let actions = actions.into_iter();
-    actions
+    by_action
+        .into_iter()
         .map(|(action, addresses)| (action, owned(addresses)))
         .collect()
 }

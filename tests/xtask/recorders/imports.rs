@@ -1,9 +1,9 @@
 //! Records what happens when the real provider imports an object of each AWS type that the moto
 //! emulator supports.
 //!
-//! Stack `a` creates the objects, and stack `b` imports them into identical resource blocks. The
-//! `ids` and `effects` modules use plain `import` blocks for this, whereas `finished_moves` runs
-//! `finish-move`.
+//! The resources are split into *batches*, each with its own emulated account. Stack `a` creates a
+//! batch's objects, and stack `b` imports them into identical resource blocks. This file uses plain
+//! `import` blocks for that, whereas `finished_moves` runs `gantrycd-ls finish-move`.
 
 mod batch;
 mod comparison;
@@ -21,6 +21,8 @@ use crate::tools::provider::imports::effects::{Effects, RECORDING as EFFECTS_REC
 use crate::tools::provider::imports::ids::{Imports, RECORDING as IDS_RECORDING};
 use crate::tools::provider::{items, text};
 
+/// Writes two recordings: the import IDs that the provider accepted, and whether each argument
+/// survived the import or would make the next apply replace the object or overwrite a secret.
 pub fn record_the_imports() {
     let (mut imports, mut effects) = (Imports::new(), Effects::default());
     for (batch_imports, batch_effects) in batch::apply_each(import_batch) {
@@ -36,13 +38,14 @@ pub fn record_the_imports() {
 fn import_batch(batch: &AppliedBatch) -> (Imports, Effects) {
     let imports = ids::write_imports(batch);
     let plan = batch.plan("b");
-    let mut failed = BTreeSet::from_iter(imports.keys().map(String::as_str));
+    let mut not_imported = BTreeSet::from_iter(imports.keys().map(String::as_str));
     for resource in items(&plan["resource_changes"]) {
         if resource["change"]["importing"].is_object() {
-            failed.remove(text(&resource["address"]));
+            not_imported.remove(text(&resource["address"]));
         }
     }
-    assert!(failed.is_empty(), "{}: {failed:#?}", batch.name);
+    assert!(not_imported.is_empty(), "{}: {not_imported:#?}", batch.name);
+    // Batches can use the same address, so the recording's keys include the batch name.
     let imports = imports
         .into_iter()
         .map(|(address, import)| (format!("{} {address}", batch.name), import));

@@ -1,5 +1,9 @@
-//! Records which of the consumers in `indirect_reads.txt` fail to plan after the upstream stack
-//! changes its outputs.
+//! Records which downstream stacks really fail to plan after the upstream stack `a` removes or
+//! changes some outputs, so that a test can compare that with the findings of gantrycd-ls.
+//!
+//! Each line of `indirect_reads.txt` defines one downstream stack, a `Reader`, which uses the
+//! outputs indirectly, for example through `merge`. It is either a Terragrunt unit or a plain
+//! OpenTofu stack.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -12,12 +16,12 @@ use serde_json::{Value as Json, json};
 
 use crate::tools::terraform::indirect_reads::{AFTER, BEFORE, RECORDING, Reader, write_owner};
 
-/// Applies the upstream stack `a`, checks that every consumer can plan, applies `a` again with
-/// changed outputs, and records which consumers' plans now fail.
+/// Applies `a` with the outputs in `BEFORE`, checks that every reader can plan, applies `a` with
+/// those in `AFTER`, and records which readers' plans now fail.
 pub fn record_the_indirect_reads() {
     programs::require(&["terragrunt", "opentofu"]);
     let workspace = Example::empty();
-    let apply = |outputs| {
+    let apply_upstream = |outputs| {
         write_owner(&workspace, outputs);
         assert!(run(
             &workspace,
@@ -26,15 +30,17 @@ pub fn record_the_indirect_reads() {
             &["apply", "-auto-approve"]
         ));
     };
-    apply(BEFORE);
+    apply_upstream(BEFORE);
     let state: Json = workspace.read("a/terraform.tfstate").parse().unwrap();
     for reader in Reader::all() {
         reader.write(&workspace);
+        // Terragrunt initializes a unit by itself, but a plain stack needs `tofu init`.
         assert!(reader.is_unit() || run(&workspace, &reader.name, "tofu", &["init"]));
-        assert!(plan(&reader, &workspace), "{}", reader.code);
+        assert!(can_plan(&reader, &workspace), "{}", reader.code);
     }
-    apply(AFTER);
-    let fails = BTreeMap::from_iter(Reader::all().map(|it| (it.code, !plan(&it, &workspace))));
+    apply_upstream(AFTER);
+    // The recording identifies each reader by its line of HCL.
+    let fails = BTreeMap::from_iter(Reader::all().map(|it| (it.code, !can_plan(&it, &workspace))));
     write_recorded(
         RECORDING,
         &json!({ "outputs": state["outputs"], "fails": fails }),
@@ -54,13 +60,14 @@ fn run(workspace: &Example, directory: &str, program: &str, arguments: &[&str]) 
     command.envs([
         ("CHECKPOINT_DISABLE", "1"),
         ("TG_NON_INTERACTIVE", "true"),
+        // Some readers choose an output by this variable.
         ("TF_VAR_key", "vpc"),
     ]);
     command.output().unwrap().status.success()
 }
 
-/// Plans a consumer with Terragrunt or OpenTofu, and returns whether the plan succeeded.
-fn plan(reader: &Reader, workspace: &Example) -> bool {
+/// Plans a reader with Terragrunt or OpenTofu, and returns whether the plan succeeded.
+fn can_plan(reader: &Reader, workspace: &Example) -> bool {
     let program = if reader.is_unit() {
         "terragrunt"
     } else {

@@ -10,9 +10,11 @@ use gantrycd_support::programs::{self, Tool};
 use serde_json::Value as Json;
 
 /// Plans a stack against its state file without refreshing, and returns the plan as JSON.
+/// `provider` is `azurerm` or `google`.
 pub fn plan_offline(stack: &Path, provider: &str) -> Json {
     let package = format!("terraform-provider-{provider}");
     programs::require(&[&package]);
+    // This local server hands out a fake Azure token, and refuses the requests meant for the cloud.
     let server = refusing_server::start();
     let environment = refusing_server::environment(&server);
     let run = |arguments: &[&str]| Tool::Terraform.run(stack, arguments, &environment);

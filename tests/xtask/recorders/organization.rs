@@ -1,8 +1,10 @@
-//! Applies and edits a sample organization built from public modules, and records the real state,
-//! plans and errors.
+//! Applies and edits a sample organization, six stacks built from public modules, against an AWS
+//! emulator. Records the real state, plans and errors, which tests compare with our findings.
 //!
-//! Changes that span several stacks are applied as a pipeline would apply them: in the order that
-//! gantrycd-ls prints, running its check before each apply.
+//! The edits are read from four files. Those in `HARMFUL_INPUTS` and `HARMFUL_OTHERS` break another
+//! stack (a *victim*), and those in `LEGITIMATE` don't. Each starts from the unedited code. The
+//! harmless edits in `HISTORY` build on each other, and are applied as a pipeline would: in the
+//! order that gantrycd-ls prints, running its check before each apply.
 
 mod trim;
 
@@ -33,16 +35,19 @@ const NO_REFRESH: &str = "-refresh=false";
 /// An emulated AWS account in which the organization's stacks have been applied.
 struct Run {
     cloud: Cloud,
-    /// The workspace in which Terraform runs, with the modules installed.
+    /// The workspace in which Terraform and gantrycd-ls run, with the modules installed.
     live: Checker,
+    /// Each stack's state after its latest apply.
     states: States,
 }
 
 pub fn record_the_organization() {
     let mut run = Run::start();
     let states = run.states.clone();
-    let files = [HARMFUL_INPUTS, HARMFUL_OTHERS, LEGITIMATE];
-    let edits = files.map(|file| edit::read(file, &states));
+    let edit_files = [HARMFUL_INPUTS, HARMFUL_OTHERS, LEGITIMATE];
+    let edits = edit_files.map(|file| edit::read(file, &states));
+    // A case holds everything that is recorded about one edit. `workspace::write` creates a fresh
+    // copy of the unedited code.
     let mut cases = BTreeMap::new();
     for edit in edits.iter().flatten() {
         let case = run.plan_edit(edit, &workspace::write(&states));
@@ -90,7 +95,8 @@ impl Run {
         run
     }
 
-    /// Applies an edit to `files`, and plans the edited stacks.
+    /// Makes an edit in `files`, copies them to the live workspace, and plans the edited stacks.
+    /// Stacks that the edit marks `unplanned`, and those whose plan fails, are left out.
     fn plan_edit(&self, edit: &Edit, files: &Example) -> Case {
         println!("{}", edit.name);
         let input = edit.write(files);
@@ -113,7 +119,7 @@ impl Run {
     /// Applies a breaking change, and returns the first affected stack's plan or its errors.
     /// Restores the edited stack afterward.
     fn plan_affected_stack(&mut self, edit: &Edit, files: &Example) -> Result<Json, String> {
-        println!("{}: the victim", edit.name);
+        println!("{}: planning the affected stack", edit.name);
         let stack = &edit.stacks[0].stack;
         let path = self.path(stack);
         let original = Example::copy_of(files.root());
@@ -146,8 +152,10 @@ impl Run {
             case.reversed_errors = join_errors(&self.cloud.attempt(&last, "apply", &options));
             self.pull_state(edit.order.last().unwrap());
         }
+        // Give gantrycd-ls the current state, here and before each check.
         self.live.import_states(&self.states);
         for stack in &self.live.order(edit) {
+            // The first stack's plan is still valid, but the others must see the earlier applies.
             let plan = if case.applies.is_empty() {
                 case.plans[stack].clone()
             } else {

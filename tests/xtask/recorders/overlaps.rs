@@ -1,5 +1,9 @@
-//! Records what real providers do when resources in two stacks overlap through a slot (a bucket's
-//! only policy), a list (a zone's networks) or a parent (the zone that contains a record).
+//! Recorders for *overlaps*, in which different resources in two stacks conflict, and the helpers
+//! that they share.
+//!
+//! Resources can overlap through a *slot* that only one of them can manage (a bucket's policy), a
+//! *list* that one manages in full while another adds to it (a security group's rules), or a
+//! *parent* whose destruction affects its contents (a DNS zone and its records).
 
 pub mod matrix;
 pub mod rules;
@@ -47,6 +51,7 @@ fn recorded_attributes(workspace: &Example, stack: &str) -> BTreeMap<String, Jso
         .collect()
 }
 
+/// Returns `TYPE.NAME` for a resource in a state file.
 fn address(resource: &Json) -> String {
     format!("{}.{}", text(&resource["type"]), text(&resource["name"]))
 }

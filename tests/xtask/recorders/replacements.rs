@@ -1,8 +1,10 @@
-//! Records which resources the real Azure and Google providers plan to replace after each edit. The
-//! prior state is also built from their plans.
+//! Records which resources the real Azure and Google providers plan to replace after an edit, so
+//! that a test can compare that with the predictions of gantrycd-ls.
 //!
-//! Starting a provider takes seconds, so the copies of each stack are planned together as modules
-//! of one root module.
+//! The input is a *catalog* for each provider, `azurerm.txt` or `google.txt`. It lists small
+//! stacks, the edits to try on each, and the attributes that the cloud would add. We have no
+//! emulator for these clouds, so nothing is applied, and the prior state is built from plans and
+//! the catalog.
 
 use std::collections::BTreeMap;
 
@@ -30,7 +32,9 @@ pub fn record_the_replacements() {
 /// Records each stack's state, and the addresses that each of its edits would replace.
 fn record(catalog: &Catalog) {
     let states = build_states(catalog);
+    // The catalog's hash lets the test detect an outdated recording.
     let mut entries = BTreeMap::from([("input".to_owned(), Entry::Hash(catalog.hash.clone()))]);
+    // Each edit is planned as a copy of its stack, and recorded under the key at the same index.
     let (mut keys, mut copies) = (Vec::new(), Vec::new());
     for (stack, instances) in catalog.stacks.iter().zip(&states) {
         for (address, instance) in instances {
@@ -57,19 +61,20 @@ fn record(catalog: &Catalog) {
 fn build_states(catalog: &Catalog) -> Vec<Instances> {
     let mut states = vec![Instances::new(); catalog.stacks.len()];
     for _ in 0..MAX_DEPTH {
+        // A stack's first edit is always the one that changes nothing.
         let unedited = catalog.stacks.iter().map(|stack| &stack.edits[0]);
         let configurations = unedited.map(|edit| &*edit.configuration);
         let plans = plan_copies(catalog, &configurations.zip(&states).collect::<Vec<_>>());
         let pairs = catalog.stacks.iter().zip(plans);
         states = pairs
-            .map(|(stack, changes)| apply(stack, changes))
+            .map(|(stack, changes)| simulate_apply(stack, changes))
             .collect();
     }
     states
 }
 
 /// Turns a stack's planned changes into state by adding the attributes that the cloud would return.
-fn apply(stack: &Stack, changes: BTreeMap<String, Change>) -> Instances {
+fn simulate_apply(stack: &Stack, changes: BTreeMap<String, Change>) -> Instances {
     let instances = changes.into_iter().map(|(address, change)| {
         let mut instance = change.instance;
         merge(&mut instance["attributes"], &stack.cloud[&address]);
@@ -93,14 +98,16 @@ fn merge(target: &mut Json, source: &Json) {
     }
 }
 
+/// What a plan does to one resource instance.
 struct Change {
     is_replacement: bool,
     /// The planned instance, without its unknown values.
     instance: Json,
 }
 
-/// Plans all the `(configuration, state)` pairs in one run, and returns each one's changes by
-/// address.
+/// Plans all the `(configuration, state)` pairs, and returns each one's changes by address.
+/// Starting a provider takes seconds, so they are planned in one run, as the modules `copy0`,
+/// `copy1` and so on.
 fn plan_copies(catalog: &Catalog, copies: &[(&str, &Instances)]) -> Vec<BTreeMap<String, Change>> {
     let root = Example::empty();
     let mut main = catalog.provider_block.clone();

@@ -1,6 +1,9 @@
-//! Records the Kubernetes, PostgreSQL and Vault scenarios by running Terraform with the real
-//! providers against real servers. Each scenario applies two stacks, `a` and `b`, and then applies
-//! an edit to `a` to see which resources fail or change.
+//! Records the Kubernetes, PostgreSQL and Vault scenarios in `tests/real/tools/servers`, by running
+//! Terraform with the real providers against real local servers.
+//!
+//! Each scenario applies two stacks, `a` and `b`, and then applies an edit to `a`. The recording
+//! holds a *verdict* for each resource that then fails, or that changes in the plan for `b`. A test
+//! compares the verdicts with the findings of gantrycd-ls.
 
 mod processes;
 
@@ -17,7 +20,7 @@ use serde_json::Value as Json;
 use self::processes::{RunningServer, package_directory};
 use crate::tools::servers::scenario::{self, Recording, Scenario, Verdict, elements, with_port};
 
-/// A minimal Helm chart, as a fixture, for the scenarios to install.
+/// A minimal Helm chart for the scenarios to install. Each `#- PATH` line starts a file.
 const CHART: &str = indoc! {"
     #- chart/Chart.yaml
     {apiVersion: v2, name: demo, version: 0.1.0}
@@ -77,6 +80,7 @@ fn record_changed_scenarios(kind: &str) {
 fn record(scenario: &Scenario) -> Recording {
     println!("== {}", scenario.id());
     let server = RunningServer::start(scenario.kind);
+    // In the scenario with this name, `b` deploys to a server of its own.
     let second = (scenario.name == "second-server").then(|| RunningServer::start(scenario.kind));
     let ports = [server.port, second.as_ref().unwrap_or(&server).port];
     let workspace = workspace_with_providers();
@@ -85,6 +89,8 @@ fn record(scenario: &Scenario) -> Recording {
     let states = [a.state(), b.state()];
     let (b_before, errors) = b.plan();
     assert!(errors.is_empty(), "{errors:#?}");
+    // The plan for `b` must be empty now, so that any later change is caused by the edit. Comparing
+    // the plan with itself leaves only its planned changes.
     let unstable = changed_resources(&b_before, &b_before);
     assert!(unstable.is_empty(), "b changes by itself: {unstable:?}");
 
@@ -92,6 +98,7 @@ fn record(scenario: &Scenario) -> Recording {
     let (plan, errors) = a.plan();
     assert!(errors.is_empty(), "{errors:#?}");
     let a_errors = a.run(&["apply", "-json", "plan"]);
+    // The scenario with this name applies its edit twice.
     if scenario.name == "second-apply" {
         a.apply();
     }
@@ -131,16 +138,17 @@ fn workspace_with_providers() -> Example {
 /// Returns the addresses of the resources that the plan `after` changes, and of the data sources
 /// whose values differ from those in the plan `before`.
 fn changed_resources<'a>(before: &'a Json, after: &'a Json) -> Vec<&'a str> {
-    let rows =
+    let refreshed =
         |plan: &'a Json| elements(&plan["prior_state"]["values"]["root_module"]["resources"]);
-    // The Helm provider reads a release's overwritten values but plans no change, so compare
-    // releases like data sources.
-    let only_reads = |row: &&Json| row["mode"] == "data" || row["type"] == "helm_release";
-    let readers = rows(before).iter().filter(only_reads);
-    let readers = readers.filter(|row| !rows(after).contains(row));
+    // If another stack overwrites a Helm release's values, the provider refreshes them but plans no
+    // change, so compare releases like data sources.
+    let is_compared_by_value =
+        |resource: &&Json| resource["mode"] == "data" || resource["type"] == "helm_release";
+    let with_new_values = refreshed(before).iter().filter(is_compared_by_value);
+    let with_new_values = with_new_values.filter(|resource| !refreshed(after).contains(resource));
     let changes = elements(&after["resource_changes"]).iter();
-    let changes = changes.filter(|row| row["change"]["actions"][0] != "no-op");
-    let changed = changes.chain(readers);
+    let changes = changes.filter(|resource| resource["change"]["actions"][0] != "no-op");
+    let changed = changes.chain(with_new_values);
     changed.filter_map(|it| it["address"].as_str()).collect()
 }
 
@@ -218,8 +226,8 @@ impl LiveStack {
                     &format!("{} {} ", error["summary"], error["detail"]);
             }
         }
-        // A provider crash also produces errors for unaffected resources, which would be recorded
-        // as failures.
+        // Output on stderr means that a provider crashed. A crash can also produce errors for
+        // unaffected resources, which must not be recorded, so only accept it with a single error.
         assert!(stderr.is_empty() || errors.len() == 1, "{stderr}");
         errors
     }

@@ -1,5 +1,10 @@
-//! Records whether `terragrunt apply` succeeds in the downstream unit for each case in
-//! `unit_readers.txt`.
+//! Records whether a Terragrunt unit that reads another unit's outputs can really be applied, so
+//! that a test can compare that with the findings of gantrycd-ls.
+//!
+//! Each case in `unit_readers.txt` is a workspace in which the unit `app` depends on the unit
+//! `net`, or on the Terragrunt stack `base`. By default, `app` reads an output `subnet_id` that
+//! `net` lacks. A case can vary its code by the environment variable `E`, and lists the values to
+//! try.
 
 use gantrycd_support::programs;
 use gantrycd_support::terraform::write_recorded;
@@ -7,7 +12,7 @@ use gantrycd_support::terraform::write_recorded;
 use crate::tools::terraform::unit_readers::{Case, RECORDING, Results, terragrunt};
 
 /// Fragments of Terragrunt's errors for a missing output or unit, the only expected failures.
-const ERRORS: [&str; 3] = [
+const EXPECTED_ERRORS: [&str; 3] = [
     "does not have an attribute named \"subnet",
     "has no attribute \"subnet",
     "does not exist",
@@ -16,7 +21,8 @@ const ERRORS: [&str; 3] = [
 pub fn record_the_readers_of_units() {
     programs::require(&["terragrunt", "opentofu"]);
     let results = Case::all().map(|case| {
-        // A line `#> E=VALUE: RESULT` asks for one apply with the variable `E` set to `VALUE`.
+        // A line such as `#> E=dev: fails` asks for one apply with `E` set to `dev`. Its expected
+        // result is ignored here, and the real one is recorded in the same form.
         let values = case.lines("#> E=").map(|it| it.split_once(':').unwrap().0);
         let results = values.map(|value| format!("{value}: {}", apply(&case, value)));
         (case.name().to_owned(), results.collect())
@@ -29,17 +35,17 @@ pub fn record_the_readers_of_units() {
 fn apply(case: &Case, value: &str) -> &'static str {
     let workspace = case.workspace();
     let run = |directory, command| terragrunt(&workspace, directory, command, value);
-    let owner = if workspace.path("base").exists() {
+    let upstream = if workspace.path("base").exists() {
         run("base", "stack run apply")
     } else {
         run("net", "apply -auto-approve")
     };
-    assert!(owner.status.success(), "{}: {owner:?}", case.name());
-    let reader = run("app", "apply -auto-approve");
-    if reader.status.success() {
+    assert!(upstream.status.success(), "{}: {upstream:?}", case.name());
+    let downstream = run("app", "apply -auto-approve");
+    if downstream.status.success() {
         return "works";
     }
-    let log = String::from_utf8_lossy(&reader.stderr);
-    assert!(ERRORS.iter().any(|it| log.contains(it)), "{log}");
+    let log = String::from_utf8_lossy(&downstream.stderr);
+    assert!(EXPECTED_ERRORS.iter().any(|it| log.contains(it)), "{log}");
     "fails"
 }

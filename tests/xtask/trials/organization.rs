@@ -1,5 +1,9 @@
-//! Runs `check` on the sample organization's edits without saved plans, and fails on false
-//! positives. Without plans, gantrycd-ls needs the source code of the public modules.
+//! Runs `gantrycd-ls check` on the edits to a sample organization, six stacks built from public
+//! modules, and fails on false positives.
+//!
+//! The regular tests give `check` the edits' recorded plans. Without plans, it has to predict
+//! the changes from the modules' source code, so this task needs clones in
+//! `GANTRYCD_MODULE_CLONES`.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -18,8 +22,10 @@ use crate::tools::provider::organization::{
 pub fn predict_the_organization() {
     let unedited = restore_unedited();
     download_modules(unedited.workspace.root());
+    // `check` takes the edited stack (none yet), the saved plans and any further options.
     assert_eq!(unedited.check("", [], &[]), BTreeSet::new());
-    let mut mistakes = Vec::new();
+    let mut false_positives = Vec::new();
+    // Each constant names a file of edits. The findings for harmful edits are only printed.
     for file in [HARMFUL_INPUTS, HARMFUL_OTHERS, LEGITIMATE] {
         let edits = edit::read(file, &RECORDING.states);
         let results = Vec::from_par_iter(edits.par_iter().map(|edit| {
@@ -29,12 +35,13 @@ pub fn predict_the_organization() {
         }));
         for (edit, findings) in results {
             println!("{file} {}: {findings:?}", edit.name);
-            if edit.victims.is_empty() {
-                mistakes.extend(false_findings(&edit.name, findings));
+            let is_harmless = edit.victims.is_empty();
+            if is_harmless {
+                false_positives.extend(false_findings(&edit.name, findings));
             }
         }
     }
-    assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
+    assert!(false_positives.is_empty(), "{}", false_positives.join("\n"));
 }
 
 /// Runs `refresh --modules` to download the public modules from the local clones.

@@ -1,5 +1,8 @@
-//! Applies stacks `a` and `b`, and observes how applying an edit to `b` affects `a`. gantrycd-ls
-//! itself isn't involved.
+//! Sets up two stacks, `a` and `b`, that manage the same objects in an emulated AWS account, and
+//! observes how applying an edit to `b` affects `a`. Stack `a` also reads some of `b`'s objects
+//! through the data sources in `a/readers.tf`.
+//!
+//! gantrycd-ls isn't involved: these observations are what its findings are later compared with.
 
 use std::collections::BTreeSet;
 
@@ -49,18 +52,22 @@ pub fn observe_apply(cloud: &Cloud, workspace: &Example) -> Effects {
     let [a_after, b_after] = ["a", "b"].map(|stack| managed_objects(&read_state(workspace, stack)));
 
     let (deleted, updated) = (completed(&log, "delete"), completed(&log, "update"));
+    // Each of the four maps takes a resource address to its object's ARN or ID.
     for (address, object) in &a_before {
         let in_b = b_after.iter().find(|(_, other)| *other == object);
         let was_shared = b_before.get(address) == Some(object);
-        let is_lost = a_after.get(address) != Some(object);
+        let is_gone_from_a = a_after.get(address) != Some(object);
         // A refresh of `a` can't tell that an object was deleted and recreated with the same name,
         // so look for that in the apply log.
         let is_recreated = deleted.contains(&**address) && in_b.is_some();
         let (effect, address) = match in_b {
-            _ if is_lost && updated.contains(&**address) => (Effect::Renames, address),
-            _ if is_lost || is_recreated => (Effect::Destroys, address),
+            _ if is_gone_from_a && updated.contains(&**address) => (Effect::Renames, address),
+            _ if is_gone_from_a || is_recreated => (Effect::Destroys, address),
+            // `b` has let go of the object without destroying it, which resolves the duplicate.
             None if was_shared => (Effect::Resolves, address),
+            // `b` has started to manage an object that only `a` had.
             Some((new_address, _)) if !was_shared => (Effect::TakesOver, new_address),
+            // The edit didn't affect this object.
             _ => continue,
         };
         effects.insert((effect, address.clone()));
@@ -82,6 +89,7 @@ fn failed_creations(log: &[Json]) -> Effects {
     let mut effects = Effects::new();
     for error in errors(log).filter(|error| error["address"] != RACING) {
         let summary = text(&error["summary"]);
+        // Applying a plan that `prevent_destroy` stopped fails without affecting any resource.
         if summary != "Cannot apply incomplete plan" {
             assert!(
                 summary.contains("Exists"),
@@ -100,6 +108,7 @@ fn broken_readers(cloud: &Cloud, workspace: &Example) -> Effects {
     let log = cloud.attempt(&workspace.path("a"), "plan", &["-refresh=false"]);
     let blocks = errors(&log).map(|error| {
         assert_eq!(error["range"]["filename"], "readers.tf", "{error}");
+        // Turn `data "TYPE" "NAME"` into `TYPE.NAME`.
         let header = text(&error["snippet"]["context"]);
         header
             .trim_start_matches("data ")

@@ -1,4 +1,7 @@
-//! Defines the batches of resources to import, and applies each batch in its own emulated account.
+//! Creates the AWS objects that the import recorders then import into another stack.
+//!
+//! The resources are split into *batches*, so that they can be applied in parallel. Each batch is
+//! applied as stack `a` with the real provider, against its own instance of moto, an AWS emulator.
 
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -19,7 +22,8 @@ use crate::tools::provider::cloud::{self, Cloud};
 use crate::tools::provider::imports::types_with_evidence;
 use crate::tools::provider::{arn_forms, items};
 
-/// The provider block and its shared locals, which expect the stack's number in `local.n`.
+/// The provider block and some shared locals. They come from a fixture that varies its settings by
+/// `local.n`, so any number will do here.
 const PROVIDER: &str = concat!(
     include_str!("../../../real/tools/provider/overlaps/provider.tf"),
     indoc! {"
@@ -30,6 +34,7 @@ const PROVIDER: &str = concat!(
 );
 /// Supporting resources, such as a VPC, that the imported resources can refer to.
 const COMMON_BASE: &str = include_str!("../overlaps/common/base.tf");
+/// A Python script that starts moto with the patches that some common arguments need.
 const CORRECTED_MOTO: &str = include_str!("corrected_moto.py");
 
 /// How many batches run at once. The provider spends most of its time sleeping, but each batch
@@ -115,10 +120,11 @@ pub fn apply_each<T: Send>(test: impl Fn(&AppliedBatch) -> T + Sync) -> Vec<T> {
     pool.build().unwrap().install(|| runs.collect())
 }
 
-/// Lists the batches, which only import the types that our tables mark as confirmed by a real
-/// import.
+/// Lists the batches. They only import the types whose import ID is marked `"evidence": "run"` in
+/// the resource type tables, since these recordings are that evidence.
 fn list_batches() -> Vec<Batch> {
-    let mut types = types_with_evidence(true);
+    let is_confirmed = true;
+    let mut types = types_with_evidence(is_confirmed);
     let mut batches = Vec::from_iter(OWN_BATCHES.map(|(name, resources)| Batch {
         name,
         configuration: [PROVIDER, COMMON_BASE, resources].concat(),
@@ -149,6 +155,7 @@ fn find_blocks(configuration: &str, types: &BTreeSet<String>) -> Vec<String> {
 }
 
 impl Batch {
+    /// Creates the batch's objects, retrying on errors. Panics if every attempt fails.
     fn apply(self) -> AppliedBatch {
         static SCHEMAS: OnceLock<Schemas> = OnceLock::new();
         let targets = list_targets(&self.blocks);
@@ -183,7 +190,8 @@ impl Batch {
     }
 }
 
-/// Writes a self-signed `certificate.pem` and its `key.pem` to the workspace root.
+/// Writes a self-signed `certificate.pem` and its `key.pem` to the workspace root, for the
+/// resources that upload a certificate.
 fn create_certificate(workspace: &Example) {
     let arguments = "req -x509 -newkey rsa:2048 -nodes -subj /CN=base.example \
                      -keyout key.pem -out certificate.pem";

@@ -1,6 +1,8 @@
-//! Finds the damage that importing a resource would cause, by comparing the import's plan with the
-//! plan of the stack that created the resource. Changes that appear in both are attributed to the
-//! emulator.
+//! Finds the damage that importing a resource would cause: a replacement, or an overwritten secret.
+//!
+//! The plans come from the real provider running against moto, an AWS emulator that doesn't always
+//! return what was configured. The import's plan is therefore compared with a *control*: the plan
+//! of the stack that created the resource. A change that appears in both is blamed on moto.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,30 +17,31 @@ use crate::tools::provider::text;
 /// `resource_changes`.
 pub fn find_harm(batch: &AppliedBatch, resource: &Json) -> BTreeMap<String, Effect> {
     let (resource_type, change) = (text(&resource["type"]), &resource["change"]);
-    let old_change = batch.second_change(text(&resource["address"]));
+    let control_change = batch.second_change(text(&resource["address"]));
     let mut harm = BTreeMap::new();
-    let mut add = |path: &str, effect: Effect, is_in_old_plan: bool| {
+    let mut add = |path: &str, effect: Effect, is_in_control: bool| {
         let path = shorten_path(batch, resource, path);
-        let effect = if is_in_old_plan {
+        let effect = if is_in_control {
             Effect::Emulator
         } else {
             effect
         };
         // Real damage in one part of a block takes precedence over a moto inaccuracy in another.
+        // `Effect::Emulator` sorts last, so `min` keeps the damage.
         let known = harm.entry(path).or_insert(effect);
         *known = effect.min(*known);
     };
-    let old_paths = list_replacing_paths(old_change);
+    let control_paths = list_replacing_paths(control_change);
     for path in list_replacing_paths(change) {
-        let is_in_old_plan = old_paths.iter().any(|old| is_within(old, &path));
-        add(&path, Effect::Replaces, is_in_old_plan);
+        let is_in_control = control_paths.iter().any(|other| is_within(other, &path));
+        add(&path, Effect::Replaces, is_in_control);
     }
     for argument in batch.schemas.list_arguments(resource_type) {
         let path = &argument.path;
         // A replacement object generates its own secrets, which doesn't count as extra damage.
         let is_generated = find_values(&change["after_unknown"], path).contains(&&Json::Bool(true));
         if argument.is_secret && is_changed(change, path) && !is_generated {
-            add(path, Effect::Overwrites, is_changed(old_change, path));
+            add(path, Effect::Overwrites, is_changed(control_change, path));
         }
     }
     harm
@@ -65,6 +68,7 @@ pub fn list_replacing_paths(change: &Json) -> BTreeSet<String> {
     BTreeSet::from_iter(paths.map(join_names))
 }
 
+/// Whether a planned change alters the values at a dotted path.
 pub fn is_changed(change: &Json, path: &str) -> bool {
     find_values(&change["before"], path) != find_values(&change["after"], path)
 }

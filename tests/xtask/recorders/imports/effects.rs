@@ -1,4 +1,9 @@
-//! Records whether an import reads each secret, and each optional argument that forces replacement.
+//! Extracts from an import's plan whether the provider read each risky argument back into the
+//! state.
+//!
+//! The risky arguments are secrets, which the next apply would overwrite, and optional arguments
+//! that force replacement. The results are collected in `Effects`, by resource type and then by
+//! argument path. `Effect::Emulator` marks a result that is inconclusive because of the emulator.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -16,6 +21,7 @@ use crate::tools::provider::{items, text};
 /// Replaces a recorded value that is too long, or that would differ between runs.
 const PLACEHOLDER: &str = "...";
 
+/// The length of the longest JSON value that is recorded as is.
 const MAX_VALUE_BYTES: usize = 42;
 
 impl Effects {
@@ -23,6 +29,7 @@ impl Effects {
     /// an argument's configured value, its imported value and the resulting effect.
     pub fn from_plan(batch: &AppliedBatch, plan: &Json) -> Self {
         let mut effects = Self::default();
+        // Each block's `expressions` hold its arguments as they are written in the configuration.
         let blocks = items(&plan["configuration"]["root_module"]["resources"]);
         for resource in items(&plan["resource_changes"]) {
             if !resource["change"]["importing"].is_object() {
@@ -52,6 +59,7 @@ impl Effects {
         }
     }
 
+    /// Adds a trial, unless the argument already has an identical one.
     fn add(&mut self, resource_type: &str, path: String, trial: Trial) {
         let paths = self.0.entry(resource_type.to_owned()).or_default();
         let trials = paths.entry(path).or_default();
@@ -61,27 +69,30 @@ impl Effects {
     }
 }
 
-/// Returns the effect of the import on each argument that causes damage, and on each other
-/// configured argument that would have caused damage if the import hadn't read it.
+/// Returns the effect of the import on each risky argument of `resource`, an element of the plan's
+/// `resource_changes`. Arguments that do no damage are only included if the configuration sets
+/// them, since that is what proves that the import reads them.
 fn find_effects(
     batch: &AppliedBatch,
     resource: &Json,
     expressions: &Json,
 ) -> BTreeMap<String, Effect> {
     let resource_type = text(&resource["type"]);
-    let old_change = batch.second_change(text(&resource["address"]));
+    let change_without_import = batch.second_change(text(&resource["address"]));
     let mut effects = find_harm(batch, resource);
     for argument in batch.schemas.list_arguments(resource_type) {
         let path = argument.path;
-        let is_replacing = !REPLACING_ARGUMENTS[resource_type][&path].is_null();
+        let forces_replacement = !REPLACING_ARGUMENTS[resource_type][&path].is_null();
         // `replaces.json` doesn't cover maps, so assume that any map could force replacement.
         let is_read_map = argument.is_map && !is_changed(&resource["change"], &path);
-        let could_harm =
-            argument.is_secret || !argument.is_required && (is_replacing || is_read_map);
+        let is_risky =
+            argument.is_secret || !argument.is_required && (forces_replacement || is_read_map);
         let is_written = !follow_path(expressions, &path).is_empty();
         let has_effect = effects.keys().any(|known| is_within(&path, known));
-        if could_harm && is_written && !has_effect && !matches!(&*path, "region" | "tags") {
-            let effect = if is_changed(old_change, &path) {
+        // Nearly every type has these two, and they aren't recorded.
+        let is_generic = matches!(&*path, "region" | "tags");
+        if is_risky && is_written && !has_effect && !is_generic {
+            let effect = if is_changed(change_without_import, &path) {
                 Effect::Emulator
             } else {
                 Effect::Read
@@ -93,6 +104,8 @@ fn find_effects(
 }
 
 impl Trial {
+    /// Builds a trial from an argument's configured `expressions` and `imported` values, of which
+    /// there is one per repetition of its block.
     fn new(result: Effect, expressions: &[&Json], imported: &[&Json]) -> Self {
         let placeholder = Json::from(PLACEHOLDER);
         let constants = expressions

@@ -1,5 +1,10 @@
-//! Moves all applied resources from stack `a` to stack `b` with `finish-move --write`, and checks
-//! the real plans of both stacks for damage.
+//! Records whether `gantrycd-ls finish-move` moves each AWS resource type between stacks without
+//! replacing the object or overwriting a secret.
+//!
+//! Stack `a` has created a batch of objects in moto, an AWS emulator. Their blocks are cut and
+//! pasted into stack `b`, and `finish-move --write` ("the fix") adds `removed` blocks to `a` and
+//! `import` blocks to `b`. The real plans must then only forget the objects in `a`, and import them
+//! in `b`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,6 +21,7 @@ use crate::tools::provider::imports::finished_moves::{
 };
 use crate::tools::provider::{items, read_state, text};
 
+/// Records a result for every resource, by type, and fails if any move did damage.
 pub fn record_the_moves_with_the_fix() {
     let mut results = MoveResults::new();
     for (name, moves) in batch::apply_each(|batch| (batch.name, move_batch(batch))) {
@@ -37,13 +43,15 @@ fn move_batch(batch: &AppliedBatch) -> BTreeMap<String, MoveResult> {
     for resource in items(&batch.plan("b")["resource_changes"]) {
         let address = text(&resource["address"]);
         if !refused.contains(strip_key(address)) {
-            results.insert(address.to_owned(), judge_import(batch, resource));
+            results.insert(address.to_owned(), classify_import(batch, resource));
         }
     }
+    // Stack `a` has no resource blocks left, so it must forget every resource instead of deleting
+    // it.
     for resource in items(&batch.plan_with("a", &[])["resource_changes"]) {
         if resource["change"]["actions"][0] != "forget" {
             let address = text(&resource["address"]).to_owned();
-            results.insert(address, judge_loss(batch, resource));
+            results.insert(address, classify_unmoved(batch, resource));
         }
     }
     results
@@ -63,6 +71,7 @@ fn cut_and_paste(batch: &AppliedBatch) {
     workspace.write("b/main.tf", provider);
     workspace.commit(FIRST_COMMIT);
 
+    // Matches a whole resource block. Blocks that were never applied are left out of `b`.
     let resource = Regex::new(r#"(?ms)^resource "(\w+)" "(\w+)" \{(\}|.*?^\})\n"#).unwrap();
     let pasted = resource.replace_all(&batch.configuration, |block: &regex::Captures| {
         let is_applied = applied.contains(&format!("{}.{}", &block[1], &block[2]));
@@ -75,9 +84,11 @@ fn cut_and_paste(batch: &AppliedBatch) {
 /// Runs `finish-move` until it succeeds, and returns the resources that it refused to move along
 /// the way. Those are moved directly in the state before each retry.
 fn finish_move(batch: &AppliedBatch) -> BTreeMap<String, MoveResult> {
+    // Matches a line of the error message that holds a resource's address and the reason.
     let refusal = Regex::new(r"(?m)^  `(\w+\.\w+(?:\[.*?\])?)`: (.*)$").unwrap();
     let mut refusals = BTreeMap::new();
     loop {
+        // Despite its name, `server` just returns a command that runs the gantrycd-ls binary.
         let mut command = test_editor::server();
         command.current_dir(batch.workspace.root());
         let outcome = Outcome::new(command.args(["finish-move", "--write"]));
@@ -89,6 +100,7 @@ fn finish_move(batch: &AppliedBatch) -> BTreeMap<String, MoveResult> {
             move_in_states(batch, strip_key(&line[1]));
             refusals.insert(line[1].to_owned(), MoveResult::Refused(line[2].to_owned()));
         }
+        // A failure without a new refusal has another cause, and would repeat forever.
         assert!(refusals.len() > known_refusals, "{}", outcome.stderr);
     }
 }
@@ -106,10 +118,10 @@ fn move_in_states(batch: &AppliedBatch, block: &str) {
 }
 
 /// Classifies the change that the new stack plans for a moved resource.
-fn judge_import(batch: &AppliedBatch, resource: &Json) -> MoveResult {
+fn classify_import(batch: &AppliedBatch, resource: &Json) -> MoveResult {
     let actions = &resource["change"]["actions"];
     if !resource["change"]["importing"].is_object() {
-        return judge_loss(batch, resource);
+        return classify_unmoved(batch, resource);
     }
     let harm = find_harm(batch, resource);
     // A replacement shows every secret as changed, even those listed in `ignore_changes`.
@@ -128,13 +140,14 @@ fn judge_import(batch: &AppliedBatch, resource: &Json) -> MoveResult {
 
 /// Classifies a resource for which the fix wrote no `import` or no `removed` block.
 ///
-/// This is a bug, unless moto caused it: the fix won't match a block to a resource whose state
-/// differs in an argument that forces replacement, and moto sometimes produces such a state.
-fn judge_loss(batch: &AppliedBatch, resource: &Json) -> MoveResult {
+/// This is a bug, unless moto caused it. The fix doesn't recognize a pasted block if one of its
+/// arguments that force replacement differs from the state, and moto sometimes returns such values.
+/// In that case, `a` already planned a replacement right after its own apply.
+fn classify_unmoved(batch: &AppliedBatch, resource: &Json) -> MoveResult {
     let paths = list_replacing_paths(batch.second_change(text(&resource["address"])));
     if paths.is_empty() {
         let actions = &resource["change"]["actions"];
-        return MoveResult::Harmed(format!("the fix has left the plan {actions}"));
+        return MoveResult::Harmed(format!("the plan after the fix is {actions}"));
     }
     MoveResult::Emulator(paths)
 }

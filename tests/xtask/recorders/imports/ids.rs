@@ -1,4 +1,6 @@
-//! Writes an `import` block for each resource, building the ID from its type's import ID template.
+//! Prepares a stack `b` that imports the objects that stack `a` has created, so that a real plan
+//! can confirm our import IDs. Each ID is built from the resource's attributes, using the template
+//! for its type in the resource type tables of gantrycd-ls.
 
 use std::fmt::Write as _;
 
@@ -14,17 +16,19 @@ const REGION: &str = "eu-west-1";
 /// Strings of this length or more are assumed to be documents, which can't be part of an ID.
 const MAX_VALUE_BYTES: usize = 200;
 
-/// Writes stack `b` with an `import` block for each of the batch's resources, and returns those
-/// imports by address. The other resources that they depend on are copied into its state.
+/// Writes stack `b` with the same configuration as `a`, plus an `import` block for each resource in
+/// `batch.blocks`, and returns those imports by address. The remaining resources are only
+/// dependencies, so they are copied into the state of `b` instead of being imported.
 pub fn write_imports(batch: &AppliedBatch) -> Imports {
     let workspace = &batch.workspace;
     let mut state = read_state(workspace, "a");
-    let (mut imports, mut code, mut copied) = (Imports::new(), String::new(), Vec::new());
+    let (mut imports, mut import_blocks, mut dependencies) =
+        (Imports::new(), String::new(), Vec::new());
     for resource in items(&state["resources"]) {
         let resource_type = text(&resource["type"]);
         let block = format!("{resource_type}.{}", text(&resource["name"]));
         if !batch.blocks.contains(&block) {
-            copied.push(resource.clone());
+            dependencies.push(resource.clone());
             continue;
         }
         for instance in items(&resource["instances"]) {
@@ -35,7 +39,11 @@ pub fn write_imports(batch: &AppliedBatch) -> Imports {
                 None | Some(REGION) => id.clone(),
                 Some(region) => format!("{id}@{region}"),
             };
-            _ = writeln!(code, "import {{\n  to = {address}\n  id = {full_id:?}\n}}");
+            _ = writeln!(
+                import_blocks,
+                "import {{\n  to = {address}\n  id = {full_id:?}\n}}"
+            );
+            // Record the attributes too, so that a test can build the ID again and compare it.
             let mut attributes = instance["attributes"].as_object().unwrap().clone();
             attributes.retain(|_, value| may_be_in_id(value));
             let import = ConfirmedImport {
@@ -46,14 +54,15 @@ pub fn write_imports(batch: &AppliedBatch) -> Imports {
             imports.insert(address, import);
         }
     }
-    state["resources"] = copied.into();
+    state["resources"] = dependencies.into();
     workspace.write("b/terraform.tfstate", state.to_string());
     workspace.write("b/main.tf", &batch.configuration);
-    workspace.write("b/imports.tf", code);
+    workspace.write("b/imports.tf", import_blocks);
     imports
 }
 
-/// Whether an attribute could be part of an import ID, and is therefore worth recording.
+/// Whether an attribute could be part of an import ID, and is therefore worth recording. Empty
+/// values, objects and documents (long strings or JSON) can't.
 fn may_be_in_id(value: &Json) -> bool {
     match value {
         Json::String(text) => (1..MAX_VALUE_BYTES).contains(&text.len()) && !text.starts_with('{'),

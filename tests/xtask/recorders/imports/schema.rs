@@ -1,4 +1,5 @@
-//! Reads each resource type's arguments from the provider schema.
+//! Reads each resource type's arguments from the AWS provider's schema, so that the import
+//! recorders know which are optional, which hold secrets, and which `ignore_changes` can address.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -33,6 +34,7 @@ struct ProviderSchema {
     resource_schemas: BTreeMap<String, NestedBlock>,
 }
 
+/// A nested block's schema. A resource type's schema has the same shape, but only sets `block`.
 #[derive(Deserialize)]
 struct NestedBlock {
     block: Block,
@@ -112,6 +114,8 @@ impl Schemas {
 }
 
 impl Block {
+    /// Lists the arguments in this block and below it. `prefix` is the block's path with a trailing
+    /// dot, and `is_required` says whether every resource must contain the block.
     fn list_arguments(&self, prefix: &str, is_required: bool) -> Vec<Argument> {
         let mut arguments = Vec::new();
         for (name, attribute) in &self.attributes {

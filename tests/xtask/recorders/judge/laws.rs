@@ -1,5 +1,9 @@
-//! Lets a task check either all invariants or just `truth`, which compares our findings with the
-//! real outcome and is much faster.
+//! Checks the findings of gantrycd-ls for randomly generated changes, given recordings of what the
+//! real tools did with them.
+//!
+//! The checks are invariants, which the code calls *laws*. The main one, `truth`, requires the
+//! findings to match what really broke. The others require consistent findings, for example between
+//! `check` and the language server.
 
 use rayon::prelude::*;
 
@@ -10,7 +14,7 @@ use crate::tools::provider::judge::workspace::{Backend, Workspace};
 /// Which invariants to check.
 #[derive(Clone, Copy, PartialEq)]
 pub enum Laws {
-    /// Only compare our findings with the real outcome, which is about ten times faster.
+    /// Only `truth`, which is about ten times faster.
     OnlyTruth,
     All,
 }
@@ -22,7 +26,9 @@ pub fn judge(recordings: &[Recording], laws: Laws) -> Vec<Judgement> {
         Laws::OnlyTruth => recordings
             .par_chunks(BATCH_SIZE)
             .flat_map(|batch| {
-                compare_with_truth(batch, &Workspace::create(batch, Backend::Local), &[])
+                let workspace = Workspace::create(batch, Backend::Local);
+                let plan_options = [];
+                compare_with_truth(batch, &workspace, &plan_options)
             })
             .collect(),
     }

@@ -1,5 +1,8 @@
-//! Shrinks a failing generated case by simplifying it for as long as it still fails in the same
-//! way. Each candidate is recorded again with the real tools.
+//! Shrinks a randomly generated change on which gantrycd-ls is wrong to a minimal test case.
+//!
+//! A `Recipe` holds the random choices from which a `Case` is generated. Each simpler candidate is
+//! run with the real tools (`record`), and our findings are checked against the result (`judge`). A
+//! case *fails* if the findings violate an invariant, which the code calls a law.
 
 use super::laws::{Laws, judge};
 use crate::tools::provider::judge::case::Case;
@@ -7,13 +10,17 @@ use crate::tools::provider::judge::laws::Judgement;
 use crate::tools::provider::judge::recipe::Recipe;
 use crate::tools::provider::judge::recording::record;
 
-/// Simplifies a recipe, the random choices behind a generated case, for as long as the case keeps
-/// its verdict and violates the same invariant.
+/// Simplifies a recipe for as long as its case violates the same invariant with the same verdict,
+/// such as a missed breaking change or a false positive.
 pub fn shrink(mut recipe: Recipe) -> Case {
     let original = judge(&record(&[recipe.to_case().unwrap()]), Laws::All).remove(0);
-    assert!(!original.violations.is_empty(), "the answers are right");
+    assert!(
+        !original.violations.is_empty(),
+        "there is nothing to shrink, because the findings are correct"
+    );
     loop {
         let steps = recipe.simplifications();
+        // Try each step on its own, and keep those that preserve the failure.
         let steps = keep_failing(&recipe, steps.chunks(1), &original).concat();
         // Most steps are independent, so they usually still fail when combined. Try every prefix of
         // them in a single batch, and keep the longest that fails.
@@ -34,14 +41,20 @@ fn keep_failing<'a>(
     let (candidates, cases): (Vec<_>, Vec<Case>) = candidates
         .filter_map(|steps| Some((steps, recipe.simplify(steps).to_case()?)))
         .unzip();
-    let (law, laws) = if original.violations.contains_key("truth") {
+    // Prefer `truth`, the invariant that the findings match what really broke, since checking it
+    // alone is much faster.
+    let (violated_law, laws_to_check) = if original.violations.contains_key("truth") {
         ("truth", Laws::OnlyTruth)
     } else {
         (*original.violations.keys().next().unwrap(), Laws::All)
     };
-    let results = candidates.into_iter().zip(judge(&record(&cases), laws));
+    let results = candidates
+        .into_iter()
+        .zip(judge(&record(&cases), laws_to_check));
     results
-        .filter(|(_, new)| new.verdict() == original.verdict() && new.violations.contains_key(law))
+        .filter(|(_, new)| {
+            new.verdict() == original.verdict() && new.violations.contains_key(violated_law)
+        })
         .map(|(steps, _)| steps)
         .collect()
 }
@@ -53,11 +66,12 @@ enum Simplification {
     UndoEdit(String),
     /// Drops an edit that only rewrites the code in an equivalent way.
     UndoSpelling(String),
-    /// Picks the grammar's first alternative, which is the simplest.
+    /// Resets a choice to its first alternative, which is always the simplest.
     TakeFirstPart(String),
 }
 
 impl Recipe {
+    /// Lists every single step that would simplify this recipe.
     fn simplifications(&self) -> Vec<Simplification> {
         let edits = self.edits.keys().cloned().map(Simplification::UndoEdit);
         let spellings = (self.spellings.keys().cloned()).map(Simplification::UndoSpelling);
@@ -75,6 +89,7 @@ impl Recipe {
                 Simplification::TakeFirstPart(choice) => recipe.choices.insert(choice.clone(), 0),
             };
         }
+        // Drop edits that now pick the same alternative as the original, since they change nothing.
         (recipe.edits).retain(|choice, index| recipe.choices[choice] != *index);
         recipe
     }

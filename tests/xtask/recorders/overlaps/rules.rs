@@ -1,12 +1,17 @@
-//! Records the real effect of the AWS overlap rules by applying two conflicting stacks.
+//! Confirms our AWS *overlap rules*, which describe how resources in different stacks conflict, by
+//! applying two conflicting stacks against moto, an AWS emulator, and recording what happens.
 //!
-//! Stack `a` declares slots (settings that hold one value), authoritative lists, and parents
-//! (objects that contain others). Stack `b` declares the same slots, plus children of the lists,
-//! contents of the parents, and data sources. In `b`, references to resources in `a` are replaced
-//! with their values.
+//! Each *batch* of types is a directory next to this file, with one file per role in a conflict:
 //!
-//! A resource's name, up to an optional `__`, identifies the group of the rule that it tests. Each
-//! batch of types is a directory with its own account and recording.
+//! - `slots.tf` (both stacks): settings that only one resource can manage, like a bucket's policy.
+//! - `lists.tf` (`a`) and `children.tf` (`b`): resources that manage a complete list, like a route
+//!   table's routes, and resources that add one entry to it.
+//! - `parents.tf` (`a`) and `contents.tf` (`b`): objects that contain others, and their contents.
+//! - `readers.tf` (`b`): data sources that read the resources in `parents.tf`.
+//! - `base.tf` (`a`): supporting resources for the others to refer to.
+//!
+//! Resources that conflict have the same name. Up to an optional `__` suffix, that name is the
+//! `group` of the rule being tested, as in `aws_route.routes__default`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -45,39 +50,40 @@ pub fn record_the_effects_on_readers() {
 /// Applies both stacks of a batch, and then removes the slots from `b` and the parents from `a`.
 /// The errors and plans along the way show each rule's effect.
 ///
-/// Fails if `check` missed a confirmed effect or reported a wrong one.
+/// Fails if `gantrycd-ls check` missed a confirmed effect or reported a wrong one.
 fn record_effects(batch: &'static str) {
     let mut run = Run::start(batch);
     let in_a = run.apply_first_stack();
-    let before = run.plan("a");
-    let failed = run.apply_second_stack(&in_a);
+    let a_plan_alone = run.plan("a");
+    let failed_in_b = run.apply_second_stack(&in_a);
     let in_b = recorded_attributes(&run.workspace, "b");
-    let with_b = run.plan("a");
+    let a_plan_with_b = run.plan("a");
     run.remove("b", "slots.tf");
-    let without_slots = run.plan("a");
-    let refused = run.remove("a", "parents.tf");
+    let a_plan_without_b_slots = run.plan("a");
+    let left_in_a = run.remove("a", "parents.tf");
     let failed_reads = run.remove_readers();
-    let without_parents = run.plan("b");
+    let b_plan_without_parents = run.plan("b");
 
-    // A second resource for a slot either fails or adopts it, which `a` sees as drift.
+    // The resource in `b` either fails to create a slot that `a` has taken, or adopts it. Adoption
+    // shows as drift in `a`, once `b` has written its own value or has destroyed the slot.
     for slot in declared(batch, "slots.tf").filter(|slot| in_a.contains_key(slot)) {
         let has_drift = |plan: &Json| {
             plan.get(&slot)
-                .is_some_and(|change| change["before"] != before[&slot]["before"])
+                .is_some_and(|change| change["before"] != a_plan_alone[&slot]["before"])
         };
-        let is_adopted =
-            in_b.contains_key(&slot) && (has_drift(&with_b) || has_drift(&without_slots));
-        let effect = failed
+        let is_adopted = in_b.contains_key(&slot)
+            && (has_drift(&a_plan_with_b) || has_drift(&a_plan_without_b_slots));
+        let effect = failed_in_b
             .contains(&slot)
             .then_some("fails")
             .or(is_adopted.then_some("adopts"));
         run.record(&slot, "slot", effect, &slot);
     }
-    // A list deletes foreign children if its plan only shows a change once `b` has added one.
+    // A list deletes other stacks' entries if its plan only shows a change once `b` has added one.
     for (child, list) in pairs(batch, "children.tf", &["lists.tf", "slots.tf"]) {
         if in_b.contains_key(&child) && in_a.contains_key(&list) {
-            let is_deleted = before[&list]["actions"][0] == "no-op"
-                && with_b[&list]["actions"][0]
+            let is_deleted = a_plan_alone[&list]["actions"][0] == "no-op"
+                && a_plan_with_b[&list]["actions"][0]
                     .as_str()
                     .is_some_and(|action| action != "no-op");
             run.record(&child, "child", is_deleted.then_some("deletes"), &list);
@@ -87,8 +93,8 @@ fn record_effects(batch: &'static str) {
     // Destroying a parent either fails, or deletes contents that `b` then plans to recreate.
     for (content, parent) in pairs(batch, "contents.tf", &["parents.tf"]) {
         if in_b.contains_key(&content) && in_a.contains_key(&parent) {
-            let is_deleted = without_parents[&content]["actions"][0] == "create";
-            let effect = refused
+            let is_deleted = b_plan_without_parents[&content]["actions"][0] == "create";
+            let effect = left_in_a
                 .contains(&parent)
                 .then_some("fails")
                 .or(is_deleted.then_some("deletes"));
@@ -97,10 +103,10 @@ fn record_effects(batch: &'static str) {
         }
     }
     // A data source fails once the resource that it reads is gone.
-    for (reader, slot) in pairs(batch, "readers.tf", &["parents.tf"]) {
+    for (reader, source) in pairs(batch, "readers.tf", &["parents.tf"]) {
         let has_failed = failed_reads.contains(&format!("data.{reader}"));
         let is_confirmed = has_failed && in_b.contains_key(&reader);
-        run.record(&reader, "reader", is_confirmed.then_some("fails"), &slot);
+        run.record(&reader, "reader", is_confirmed.then_some("fails"), &source);
     }
     terraform::write_recorded(&recording_name(batch), &run.effects);
     assert_eq!(run.mistakes, BTreeSet::new());
@@ -164,11 +170,11 @@ impl Run {
         created
     }
 
-    /// Applies `b`, and returns the addresses of the resources that failed. `in_a` supplies the
-    /// values for its references to `a`.
+    /// Applies `b`, and returns the addresses of the resources that failed. Its references to
+    /// resources in `a` are first replaced with their values from `in_a`.
     ///
-    /// Also verifies that a real plan confirms every error that `check` predicts, and that `check`
-    /// reports no destruction while nothing has been edited.
+    /// Also verifies that `check` still reports each of its errors when it is given a real plan,
+    /// and that it reports no destruction while nothing has been edited.
     fn apply_second_stack(&mut self, in_a: &BTreeMap<String, Json>) -> BTreeSet<String> {
         let reference = Regex::new(r"(aws_\w+\.\w+)\.(\w+)").unwrap();
         self.write_provider("b", 2);
@@ -208,6 +214,7 @@ impl Run {
     /// the state.
     fn remove(&mut self, stack: &str, file: &str) -> BTreeSet<String> {
         fs::remove_file(self.workspace.path(&format!("{stack}/{file}"))).unwrap();
+        // This only adds to `reported`, while the removal is still pending.
         self.check(&[]);
         let targets: Vec<_> = declared(self.batch, file)
             .map(|address| format!("-target={address}"))
@@ -240,8 +247,8 @@ impl Run {
             .collect()
     }
 
-    /// Runs `check`, remembers the reported addresses, and returns each error as
-    /// `STACK ADDRESS CODE HARM`.
+    /// Runs `gantrycd-ls check`, adds the reported addresses to `reported`, and returns each error
+    /// as `STACK ADDRESS CODE HARM`, from the JSON fields with those names.
     fn check(&mut self, options: &[&str]) -> BTreeSet<String> {
         let mut errors = check(self.workspace.root(), options);
         // If a data source's key is only known from the state, the finding is a warning, which
@@ -264,8 +271,8 @@ impl Run {
     }
 
     /// Records `effect` for the rule that the resource at `address` tests in the given `role`.
-    /// `None` means that no effect was observed. Otherwise, `check` must have reported the resource
-    /// `cause`.
+    /// `None` means that no effect was observed, which leaves the rule unconfirmed. If there was
+    /// one, it is a mistake unless `check` has reported the address `cause`.
     fn record(&mut self, address: &str, role: &str, effect: Option<&str>, cause: &str) {
         let (resource_type, label) = address.split_once('.').unwrap();
         let group = label.split("__").next().unwrap();
@@ -278,6 +285,8 @@ impl Run {
                 .replace(' ', "_")
                 == group
         });
+        // A slot's name needn't identify a group, in which case the type's first slot rule is
+        // meant.
         let rule = named.or(rules.first().filter(|_| role == "slot"));
         let name = rule_name(rule.unwrap_or_else(|| panic!("{address} has no rule as a {role}")));
         let known = self

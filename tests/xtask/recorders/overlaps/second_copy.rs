@@ -1,5 +1,8 @@
-//! Applies a stack and an unchanged copy of it, and records which resources collide: either the
-//! copy fails to create them, or both stacks end up managing the same object.
+//! Records what happens if someone copies a stack without changing its names, so that a test can
+//! check that gantrycd-ls predicts it.
+//!
+//! The stacks `original` and `copy` are applied to the same emulated AWS account. A resource
+//! *collides* if the copy fails to create it, or if both stacks end up managing the same object.
 
 use std::collections::BTreeSet;
 
@@ -16,11 +19,12 @@ use crate::tools::provider::{items, read_state};
 pub fn record_the_collisions_of_a_second_copy() {
     programs::with_each_tool(|tool| {
         let (cloud, workspace) = (Cloud::start(tool), original_and_copy());
-        assert_eq!(apply(&cloud, &workspace, "original", &[]), BTreeSet::new());
+        let failed_in_original = apply(&cloud, &workspace, "original", &[]);
+        assert_eq!(failed_in_original, BTreeSet::new());
         let original = items(&read_state(&workspace, "original")["resources"]).to_vec();
         let mut collisions = BTreeSet::new();
-        // A failure hides the resources that depend on it, so add each failed resource to the
-        // copy's state and apply again, until there are no new failures.
+        // Terraform skips the resources that depend on a failed one. To reach them, copy each
+        // failed resource from the original's state and apply again, until nothing new fails.
         loop {
             let failed = apply(&cloud, &workspace, "copy", &[]);
             if failed.is_subset(&collisions) {
@@ -37,6 +41,7 @@ pub fn record_the_collisions_of_a_second_copy() {
             write_state(&workspace, "copy", &resources);
             collisions.extend(failed);
         }
+        // Other resources were created without an error, but have the original's ID and ARN.
         let in_copy = recorded_attributes(&workspace, "copy");
         let shared = recorded_attributes(&workspace, "original")
             .into_iter()
@@ -57,6 +62,9 @@ pub fn record_the_collisions_of_a_second_copy() {
     });
 }
 
+/// Attributes whose JSON has this length or more are left out of the recording.
+const MAX_VALUE_BYTES: usize = 200;
+
 /// Trims a resource in the state for the recording, dropping metadata and empty or long attributes.
 fn shorten(resource: &Json) -> Json {
     let mut resource = resource.clone();
@@ -64,6 +72,8 @@ fn shorten(resource: &Json) -> Json {
     instance
         .retain(|name, _| ["attributes", "identity", "sensitive_attributes"].contains(&&**name));
     let attributes = instance["attributes"].as_object_mut().unwrap();
-    attributes.retain(|_, value| !value.is_null() && value != "" && value.to_string().len() < 200);
+    attributes.retain(|_, value| {
+        !value.is_null() && value != "" && value.to_string().len() < MAX_VALUE_BYTES
+    });
     resource
 }

@@ -1,4 +1,6 @@
-//! Starts empty Kubernetes, PostgreSQL and Vault servers on the loopback interface.
+//! Starts empty Kubernetes, PostgreSQL and Vault servers on the loopback interface, for the
+//! recorded Terraform runs to deploy to. An `Example` is a temporary directory, which is returned
+//! along with the processes so that it lives as long as they do.
 
 use std::any::Any;
 use std::path::PathBuf;
@@ -17,6 +19,7 @@ pub struct RunningServer {
 }
 
 impl RunningServer {
+    /// Starts a server on a free port. `kind` is `kubernetes`, `postgresql` or `vault`.
     pub fn start(kind: &str) -> Self {
         let port = free_port();
         let _processes: Box<dyn Any> = match kind {
@@ -34,16 +37,18 @@ impl RunningServer {
 pub fn package_directory(package: &str) -> PathBuf {
     let mut lines = include_str!("versions").lines();
     let line = lines.find(|line| line.starts_with(&format!("{package}=")));
+    // All packages are installed side by side, in directories named `PACKAGE-VERSION`.
     programs::directory("terraform").with_file_name(line.unwrap().replace('=', "-"))
 }
 
-/// Starts the command `line` in `home` with a program from `package`, and waits until it prints
-/// `ready`.
+/// Runs `line`, a command line whose program comes from `package`, in `home`. Waits until its
+/// output contains `ready`.
 fn start_program(home: &Example, package: &str, line: &str, ready: &str) -> Server {
     let mut words = line.split_whitespace();
     let directory = package_directory(package).join("bin");
     let mut command = Command::new(directory.join(words.next().unwrap()));
     command.args(words).env_clear().current_dir(home.root());
+    // `Server::start` expects a regex with one capture group.
     Server::start(&mut command, &format!("({ready})"))
 }
 
@@ -66,6 +71,8 @@ fn start_vault(port: u16) -> (Server, Example) {
 /// Starts a control plane without any nodes: etcd, the API server and the controller manager.
 fn start_kubernetes(port: u16) -> ([Server; 3], Example) {
     let home = Example::empty();
+    // The API server needs a key to sign service account tokens. The token file makes `dummy` an
+    // administrator's token, and its columns are the token, user name, user ID and group.
     let key = tools::run(Command::new("openssl").args(["genrsa", "2048"]));
     home.write("key", key);
     home.write("tokens", "dummy,admin,1,system:masters\n");
@@ -95,6 +102,7 @@ fn start_kubernetes(port: u16) -> ([Server; 3], Example) {
     let controllers = "kube-controller-manager --kubeconfig=kubeconfig --leader-elect=false
         --secure-port=0 --flex-volume-plugin-dir=volumes
         --controllers=namespace,garbagecollector,serviceaccount,resourcequota,persistentvolume-binder";
+    // The arguments for `start_program`, in the order in which the processes must start.
     let processes = [
         ("etcd", &*etcd, "ready to serve client requests"),
         ("kubernetes-server", &api, "all system priority classes"),

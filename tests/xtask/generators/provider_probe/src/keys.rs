@@ -1,5 +1,9 @@
-//! Verifies the `replaces`, `replaced_by` and `renames` fields in `src/identity/providers` against
-//! plans from the real providers.
+//! Verifies what the rules in `src/identity/providers` say about replacement, by asking the real
+//! providers to plan a change to each argument that a rule uses.
+//!
+//! A rule's *key* is the arguments that identify an object, such as a secret's namespace and name.
+//! The rule declares that changing any of them forces replacement (`replaces`), that only certain
+//! arguments do (`replaced_by`), or that a change renames the object in place (`renames`).
 
 use std::path::Path;
 
@@ -35,6 +39,8 @@ pub struct Difference {
     pub problem: String,
 }
 
+/// Checks every rule file, using the providers installed in `programs`. Fails on a difference that
+/// isn't explained under `keys` in `hints.json`.
 pub fn check_all(programs: &Path) -> Result<()> {
     let hints = Hints::read()?;
     let mut differences = Vec::new();
@@ -71,9 +77,9 @@ pub fn find_errors(differences: &[Difference], reasons: &[Exception]) -> Vec<Str
     unexplained.chain(outdated).collect()
 }
 
-/// Compares each slot and parent rule in `file` with the provider's plans. Types and attributes
-/// that aren't in the schema are skipped, because `tests/data/schemas/unconfirmed.txt` tracks
-/// those.
+/// Compares the provider's plans with each rule in `file` for a slot (a name that only one resource
+/// can occupy) or a parent (an object that contains others). Types and attributes that aren't in
+/// the schema are skipped, because `tests/data/schemas/unconfirmed.txt` tracks those.
 pub fn compare(
     provider: &mut Provider,
     file: &ProviderFile,
@@ -92,6 +98,7 @@ pub fn compare(
     Ok(differences)
 }
 
+/// Plans a change to each argument that `rule` uses, and returns the results that contradict it.
 fn compare_rule(
     planner: &mut Planner,
     file: &ProviderFile,
@@ -114,19 +121,26 @@ fn compare_rule(
             }
             continue;
         };
-        let outcome = plan_edit(planner, path, &configs)?;
-        can_rename |= outcome == Ok(false);
-        match (outcome, rule.is_replaced_by(path)) {
-            (Ok(true), false) => report(path, format!("replaces, but not in its {role} rule")),
-            (Ok(false), true) => report(path, format!("replaces only in its {role} rule")),
-            (Err(refusal), _) => report(path, format!("has no answer: {refusal}")),
+        let plan_replaces = plan_edit(planner, path, &configs)?;
+        can_rename |= plan_replaces == Ok(false);
+        match (plan_replaces, rule.is_replaced_by(path)) {
+            (Ok(true), false) => report(
+                path,
+                format!("forces replacement, but its {role} rule omits that"),
+            ),
+            (Ok(false), true) => report(
+                path,
+                format!("is updated in place, contrary to its {role} rule"),
+            ),
+            (Err(refusal), _) => report(path, format!("could not be planned: {refusal}")),
+            // The plan agrees with the rule.
             (Ok(_), _) => {}
         }
     }
     if rule.renames && !can_rename {
         report(
             "renames",
-            format!("is in its {role} rule, but each new key replaces"),
+            format!("is set in its {role} rule, but no change to the key is made in place"),
         );
     }
     Ok(differences)
@@ -141,8 +155,8 @@ fn find_edit(configs: &Configs, path: &str) -> Option<[Json; 2]> {
         let values = [argument.first_value(), argument.last_value()];
         return Some(values.map(|content| configs.build(block, &[(path, content)])));
     }
-    // The provider may derive the attribute from a document. If so, the hints supply that document,
-    // with `$value` where the attribute goes.
+    // The provider may derive the attribute from a document, such as a YAML manifest. If so, the
+    // hints supply that document, with `$value` where each of the two made-up `TEXTS` goes.
     let (argument, document) = configs.type_hints.with.get(path)?.iter().next()?;
     let document = document.as_str()?;
     Some(

@@ -35,11 +35,14 @@ const USAGE: &str = "usage: provider-probe PROGRAMS ANSWERS [aws|google|azurerm]
        provider-probe --keys PROGRAMS
        provider-probe --imports PROGRAMS SOURCES [aws|google|azurerm]...
 
-PROGRAMS is the directory of .ci/install-programs. ANSWERS receives the raw answer for each type.
-A later run reuses an answer until the hints of its type change.
---versions writes replaces_by_version.json: the differences between replaces.json and older versions.
---keys compares the rules in src/identity/providers with the pinned providers.
---imports writes imports.json. SOURCES has a checkout terraform-provider-NAME of each provider.";
+Without an option, writes replaces.json: the arguments that force replacement.
+  --versions  writes replaces_by_version.json: where older provider versions differ from that
+  --keys      checks the rules in src/identity/providers against the pinned providers
+  --imports   writes imports.json: the arguments that an import doesn't read
+
+  PROGRAMS    the directory in which .ci/install-programs installed the providers
+  ANSWERS     a cache directory for raw results, each reused until hints.json changes for its type
+  SOURCES     a directory with a checkout of each provider, named terraform-provider-NAME";
 
 fn main() -> Result<()> {
     let arguments = Vec::from_iter(env::args().skip(1));
@@ -48,7 +51,7 @@ fn main() -> Result<()> {
         ["--keys", programs] => keys::check_all(Path::new(programs))?,
         ["--versions", programs, answers, providers @ ..] => {
             for provider in select(providers)? {
-                eprintln!("Asking older versions of {provider} which arguments replace an object");
+                eprintln!("Asking older versions of {provider} which arguments force replacement");
                 let text = versions::generate(provider, Path::new(programs), Path::new(answers))?;
                 write_table(&versions::path(provider), &text)?;
             }
@@ -62,7 +65,7 @@ fn main() -> Result<()> {
         }
         [programs, answers, providers @ ..] if !programs.starts_with("--") => {
             for provider in select(providers)? {
-                eprintln!("Asking {provider} which arguments replace an object");
+                eprintln!("Asking {provider} which arguments force replacement");
                 let text = generate::generate(provider, Path::new(programs), Path::new(answers))?;
                 write_table(&table::path(provider), &text)?;
             }
@@ -85,6 +88,7 @@ fn write_table(path: &Path, text: &str) -> Result<()> {
     Ok(fs::rename(draft, path)?)
 }
 
+/// Resolves a path relative to the root of the gantrycd-ls repository.
 fn in_repository(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../../../..")

@@ -1,4 +1,8 @@
-//! Asks the provider to plan creations and updates for made-up resources of one type.
+//! Asks a real provider to plan creations and updates for made-up resources of one type, so that
+//! the probe can see which changes force replacement. Nothing is ever applied.
+//!
+//! Configurations and state are JSON objects, and arguments are identified by dotted paths such as
+//! `boot_disk.size`. The path `""` stands for the resource's top-level block.
 
 use std::collections::HashMap;
 
@@ -16,8 +20,10 @@ const MAX_CRASHES: usize = 8;
 /// Whether a change forces replacement, or `None` if the provider rejects the change.
 pub type Outcome = Option<bool>;
 
+/// Plans changes to one resource type, caching the plans and tolerating a few provider crashes.
 pub struct Planner<'a> {
     provider: &'a mut Provider,
+    /// Builds this type's configurations from its schema and from `hints.json`.
     pub configs: Configs<'a>,
     /// Cached plans, keyed by the JSON of the prior state and the configuration. Many trials start
     /// by creating the same resource.
@@ -82,8 +88,10 @@ impl<'a> Planner<'a> {
     pub fn create(&mut self, config: &Json) -> Result<Json> {
         let plan = self.plan(&Json::Null, config)?;
         let mut state = plan.map_or_else(|_| config.clone(), |plan| plan.state);
+        // Without an apply, unknown values stay unknown, so store them as null.
         value::substitute(&mut state, UNKNOWN, &Json::Null);
         self.configs.schema.drop_null_blocks(&mut state);
+        // Real state always has an ID, so make one up.
         let id = self.configs.schema.attribute("id");
         if id.is_some_and(|id| id.value_type == r#""string""#) && state["id"].is_null() {
             state["id"] = TEXTS[0].into();
@@ -127,14 +135,16 @@ impl<'a> Planner<'a> {
         }
         let default = value::first(&self.create(&config)?, path).clone();
         let text = default.to_string().to_lowercase();
+        // A default that contains one of our made-up argument values (`TEXTS`) or provider settings
+        // (`PLACEMENTS`) was derived from them.
         let is_derived = TEXTS.iter().chain(&PLACEMENTS).any(|it| text.contains(it));
         let default = Some(default).filter(|it| !value::is_empty(it));
         Ok((!is_derived).then(|| default.into()))
     }
 
-    /// Makes the provider accept the minimal configuration by adding the first argument value that
-    /// helps to the seed, since many types require one of several optional arguments. Returns the
-    /// provider's error if nothing helps.
+    /// Makes the provider accept the minimal configuration, since many types require one of several
+    /// optional arguments. The first argument value that helps is added to the type's *seed*, the
+    /// arguments included in every configuration. Returns the provider's error if nothing helps.
     pub fn complete_seed(&mut self) -> Result<Option<Refusal>> {
         let Some(refusal) = self.refusal(&self.configs.build("", &[]))? else {
             return Ok(None);

@@ -1,4 +1,10 @@
-//! Finds the arguments of a resource type that can force replacement.
+//! Finds the arguments of a resource type that can force replacement, by asking the real provider
+//! to plan changes to them.
+//!
+//! A cheap [`Screening`] rules out most arguments. The rest go through the full set of changes in
+//! [`trials`], which yields their [`Traits`]. The *hints* in `hints.json` can skip a type, limit it
+//! to some arguments (`only`), or declare that an argument only sometimes forces replacement
+//! (`may`).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -30,6 +36,7 @@ pub fn probe(provider: &mut Provider, type_name: &str, hints: &Hints) -> Result<
         let only = &type_hints.only;
         blocks.retain(|block| only.iter().any(|path| value::split(path).0 == block));
     }
+    // Learn the allowed values, and find a minimal configuration that the provider accepts.
     for block in &blocks {
         planner.read_demands(block)?;
     }
@@ -52,8 +59,8 @@ pub fn probe(provider: &mut Provider, type_name: &str, hints: &Hints) -> Result<
     Ok(found)
 }
 
-/// Lists the arguments that [`probe`] tries and that are eligible for a table. The result is empty
-/// if the provider doesn't have the type.
+/// Lists the arguments that [`probe`] tries, except for possible secrets, which the generated
+/// tables leave out. The result is empty if the provider doesn't have the type.
 pub fn list_tried_paths(
     provider: &Provider,
     type_name: &str,
@@ -86,13 +93,14 @@ fn probe_block(
     screening.change_together(planner, block, arguments)?;
     for argument in arguments {
         let path = &argument.path;
-        let exception = planner.configs.type_hints.may.get(path).cloned();
-        let mut traits = if exception.is_some()
+        let hinted_doubt = planner.configs.type_hints.may.get(path).cloned();
+        let mut traits = if hinted_doubt.is_some()
             || screening.suspects.contains(path)
             || block.is_empty() && replaces_alone(planner, argument)?
         {
             trials::run(planner, argument)?
         } else if let Some(refusal) = screening.refusals.remove(path) {
+            // The provider rejected every change, so we can't rule out a replacement.
             Traits {
                 doubt: Some(format!("{REFUSED}{refusal}")),
                 ..Traits::new(argument)
@@ -100,7 +108,7 @@ fn probe_block(
         } else {
             continue;
         };
-        traits.doubt = exception.or(traits.doubt);
+        traits.doubt = hinted_doubt.or(traits.doubt);
         found.insert(path.clone(), traits);
     }
     Ok(())
@@ -149,6 +157,7 @@ impl Screening {
             if causes.iter().any(|cause| value::is_within(path, cause)) {
                 self.suspects.insert(path.clone());
             } else if let [refusal, _] = &refusals[..] {
+                // Both directions were rejected.
                 self.refusals.insert(path.clone(), refusal.clone());
             }
         }
@@ -195,6 +204,7 @@ pub fn compare_defaults(
             && traits.replaces_if_removed
         {
             let mut default = planner.default(path);
+            // The provider may have rejected our made-up values, so learn valid ones and retry.
             if !matches!(default, Ok(Some(_))) {
                 planner.read_demands("")?;
                 planner.read_demands(value::split(path).0)?;

@@ -1,7 +1,8 @@
-//! Starts a provider process and calls it over gRPC.
+//! Starts a Terraform provider's executable and calls it over gRPC, without Terraform itself.
 //!
-//! The provider runs in debug mode, so that it exits along with the probe's terminal. A provider
-//! that has no debug mode starts with the usual plugin handshake, as it would for Terraform.
+//! The provider runs in debug mode, so that pressing Ctrl-C in the probe's terminal stops it too. A
+//! provider that has no debug mode starts with the usual plugin handshake, as it would for
+//! Terraform.
 
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
@@ -68,16 +69,17 @@ impl Drop for KillOnDrop {
 }
 
 impl Process {
-    /// Starts a provider with its requests redirected to the URL `server`. It runs with an empty
-    /// home directory and a clean environment, so that it can't find real credentials.
+    /// Starts a provider with its HTTP requests redirected to `server`, the URL of a
+    /// [`refusing_server`]. It runs with an empty home directory and a clean environment, so that
+    /// it can't find real credentials.
     pub fn start(name: &str, executable: &Path, server: &str) -> Result<Self> {
         let home = tempfile::tempdir()?;
-        let flag = match name {
+        let debug_flag = match name {
             "azurerm" => "-debuggable",
             _ => "-debug",
         };
         let child = Command::new(executable)
-            .arg(flag)
+            .arg(debug_flag)
             .current_dir(&home)
             .env_clear()
             .envs([("HOME", home.path()), ("TMPDIR", home.path())])
@@ -105,6 +107,7 @@ impl Process {
         })
     }
 
+    /// Makes one blocking gRPC call. If the provider crashes, the error includes its Go panic.
     pub fn call<Response: Message + Default + 'static>(
         &mut self,
         method: Method,
@@ -119,13 +122,17 @@ impl Process {
         });
         match response {
             Ok(response) => Ok(response.into_inner()),
-            Err(status) => bail!("{method:?} failed: {}. {}", status.message(), self.panic()),
+            Err(status) => bail!(
+                "{method:?} failed: {}. {}",
+                status.message(),
+                self.panic_summary()
+            ),
         }
     }
 
     /// Summarizes the provider's panic, if any: the message and the first stack frames in the
     /// provider's own code.
-    fn panic(&self) -> String {
+    fn panic_summary(&self) -> String {
         let log = fs::read_to_string(self.home.path().join("stderr")).unwrap_or_default();
         let lines = log.lines().skip_while(|line| !line.starts_with("panic"));
         let lines = lines.filter(|line| line.starts_with("panic") || line.contains("/service"));

@@ -1,4 +1,6 @@
-//! The messages of Terraform's plugin protocols 5 and 6, with only the fields that the probe needs.
+//! The gRPC messages that Terraform exchanges with a provider, in plugin protocols 5 and 6, with
+//! only the fields that the probe needs. The field numbers come from Terraform's `tfplugin5.proto`,
+//! and [`v6`] has the messages whose layout differs in protocol 6.
 
 mod v6;
 
@@ -33,6 +35,7 @@ impl Protocol {
         }
     }
 
+    /// Returns the gRPC path of a method.
     pub fn path(self, method: Method) -> &'static str {
         match (self, method) {
             (Self::V5, Method::GetSchema) => "/tfplugin5.Provider/GetSchema",
@@ -163,6 +166,7 @@ pub struct Diagnostic {
 }
 
 impl Diagnostic {
+    /// Whether the severity is `ERROR` (1), as opposed to `WARNING` (2).
     pub fn is_error(&self) -> bool {
         self.severity == 1
     }

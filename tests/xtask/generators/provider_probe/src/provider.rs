@@ -1,5 +1,6 @@
-//! Finds and configures an installed provider, and uses it to validate and plan individual
-//! resources.
+//! Finds an installed Terraform provider, configures it with dummy credentials, and uses it to
+//! validate and plan individual resources. Its requests go to a [`refusing_server`] on the loopback
+//! interface, so it never reaches a cloud.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -16,8 +17,8 @@ use crate::protocol::{
 use crate::refusing_server::{self, GUID};
 use crate::value;
 
-/// Fragments of the regions, projects and IDs in the probe's provider blocks. No sample value
-/// contains them, so a planned value that does must come from the provider block.
+/// Fragments of the regions, projects and IDs in [`provider_block`]. None of the probe's made-up
+/// argument values contains them, so a planned value that does must come from the provider block.
 pub const PLACEMENTS: [&str; 4] = ["eu-west-1", "probe-project", "europe-west1", GUID];
 
 /// A provider that `.ci/install-programs` has installed.
@@ -29,12 +30,14 @@ pub struct Package {
 }
 
 impl Package {
-    /// Finds the first version of a provider that is pinned in `lists`, which name files in `.ci`.
+    /// Like [`Self::find_all`], but returns only the first version, and fails if there is none.
     pub fn find(programs: &Path, name: &str, lists: &[&str]) -> Result<Self> {
         let first = Self::find_all(programs, name, lists)?.into_iter().next();
         first.with_context(|| format!("{lists:?} in .ci pin no version of {name}"))
     }
 
+    /// Finds the pinned versions of a provider in `programs`, the installation directory. `lists`
+    /// names files in `.ci` with lines such as `terraform-provider-aws=VERSION`.
     pub fn find_all(programs: &Path, name: &str, lists: &[&str]) -> Result<Vec<Self>> {
         let package = format!("terraform-provider-{name}");
         let mut pins = String::new();
@@ -71,6 +74,7 @@ fn find_file(path: &Path) -> Option<PathBuf> {
 
 #[derive(Clone)]
 pub struct Plan {
+    /// The resource's planned attributes.
     pub state: Json,
     /// The paths that force replacement. For a change inside a set of blocks, this only names the
     /// set.
@@ -80,6 +84,7 @@ pub struct Plan {
 /// The error message with which a provider rejects a configuration.
 pub type Refusal = String;
 
+/// A configured provider, which is restarted whenever it crashes.
 pub struct Provider {
     pub package: Package,
     /// The URL of the loopback server that receives the provider's requests.
@@ -175,6 +180,7 @@ impl Provider {
     }
 }
 
+/// Sends the dummy provider block, which a provider needs before it can plan.
 fn configure(
     process: &mut Process,
     name: &str,
@@ -191,6 +197,7 @@ fn configure(
         config[argument] = value.clone();
     }
     let request = ConfigRequest {
+        // In this request, the field holds the Terraform version that we pretend to be.
         name: "1.15.5".to_owned(),
         config: DynamicValue::from_json(&config)?,
     };

@@ -1,5 +1,6 @@
 //! Reads a provider's rules from `src/identity/providers`, keeping only the fields that determine
-//! when an object is replaced.
+//! when an object is replaced. A rule describes how resources of some types can conflict across
+//! stacks. The full format is in `docs/contributing/provider-file-format.md`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -12,6 +13,7 @@ use crate::value;
 
 #[derive(Deserialize)]
 pub struct ProviderFile {
+    /// Named lists of templates that say where a key is unique, such as on one server.
     scopes: BTreeMap<String, Vec<String>>,
     rules: Vec<Rule>,
 }
@@ -21,13 +23,19 @@ pub struct Rule {
     /// A resource type, or a list of them.
     #[serde(rename = "type")]
     types: Json,
+    /// The resource's part in a conflict, such as `slot` or `parent`.
     pub role: String,
+    /// The name of an entry in the file's `scopes`.
     scope: Option<String>,
+    /// Templates for the values that identify the object, such as its namespace and name.
     key: Vec<String>,
+    /// Whether any change to the key forces replacement.
     #[serde(default)]
     replaces: bool,
+    /// The attributes that force replacement when `replaces` is false.
     #[serde(default)]
     replaced_by: Vec<String>,
+    /// Whether changing the key renames the object in place.
     #[serde(default)]
     pub renames: bool,
 }
@@ -38,15 +46,19 @@ impl ProviderFile {
         serde_json::from_slice(&fs::read(&path)?).with_context(|| format!("cannot read {path:?}"))
     }
 
-    /// Returns the slot and parent rules, which describe objects that other stacks lose if they are
-    /// replaced.
+    /// Returns the rules for slots (names that only one resource can occupy) and parents (objects
+    /// that contain others). Other stacks lose these objects if they are replaced.
     pub fn slots_and_parents(&self) -> impl Iterator<Item = &Rule> {
         let rules = self.rules.iter();
         rules.filter(|rule| matches!(&*rule.role, "slot" | "parent"))
     }
 
-    /// Returns the names used in a rule's key, scope and `replaced_by`. Not all of them are
-    /// attributes: they can also be terms such as `@endpoint` and `=default`.
+    /// Returns the attribute names used in a rule's key, scope and `replaced_by`.
+    ///
+    /// A template such as `written.name|lower, id + arn` yields `name`, `id` and `arn`: `,` and `+`
+    /// separate its terms, while the prefix `written.` and the suffix `|lower` only affect how a
+    /// value is read. Terms that aren't attributes, such as the constant `=default`, are returned
+    /// as is.
     pub fn names<'a>(&'a self, rule: &'a Rule) -> BTreeSet<&'a str> {
         let scope = rule.scope.iter().filter_map(|name| self.scopes.get(name));
         let parts = rule.key.iter().chain(scope.flatten());
@@ -64,7 +76,7 @@ impl Rule {
         value::elements(&self.types).iter().filter_map(Json::as_str)
     }
 
-    /// Whether the rule claims that changing `path` forces replacement.
+    /// Whether the rule says that changing the attribute at `path` forces replacement.
     pub fn is_replaced_by(&self, path: &str) -> bool {
         self.replaces || self.replaced_by.iter().any(|it| it == path)
     }

@@ -33,6 +33,7 @@ pub fn environment(url: &str) -> [(&'static str, &str); 11] {
         ("AWS_ENDPOINT_URL_DYNAMODB", url),
         ("GOOGLE_OAUTH_ACCESS_TOKEN", "test"),
         ("GCE_METADATA_HOST", url.trim_start_matches("http://")),
+        // Make Azure ask this server for a managed identity (MSI) token.
         ("ARM_USE_CLI", "false"),
         ("ARM_USE_MSI", "true"),
         ("ARM_MSI_ENDPOINT", url),
@@ -41,10 +42,11 @@ pub fn environment(url: &str) -> [(&'static str, &str); 11] {
     ]
 }
 
-/// Handles one request. A direct `GET` is assumed to ask for a token, since proxied requests don't
-/// start with a path.
+/// Handles one request. A `GET` for a plain path is addressed to this server, so it is assumed to
+/// ask for a token. A proxied request names a host instead.
 fn answer(mut stream: TcpStream) {
     let head = read_request(&stream);
+    // DynamoDB requests name their operation in a header, as in `DynamoDB_20120810.DescribeTable`.
     let (status, body) = if head.first().is_some_and(|line| line.starts_with("get /")) {
         ("200 OK", token().to_string())
     } else if head.iter().any(|line| line.ends_with(".describetable")) {
@@ -78,6 +80,7 @@ fn read_request(stream: &TcpStream) -> Vec<String> {
 /// verifying it.
 fn token() -> Json {
     let claims = json!({ "oid": GUID, "tid": GUID, "appid": GUID });
+    // A JWT is `HEADER.CLAIMS.SIGNATURE`, and `e30` is `{}` in Base64.
     let token = format!("e30.{}.e30", URL_SAFE_NO_PAD.encode(claims.to_string()));
     json!({ "access_token": token, "token_type": "Bearer", "expires_in": 3600 })
 }

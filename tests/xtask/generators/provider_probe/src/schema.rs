@@ -1,10 +1,15 @@
-//! Helpers for looking up attributes, nested blocks and value types in a resource type's schema.
+//! Extends the schema messages in [`crate::protocol`] with lookups by dotted path, such as
+//! `boot_disk.size`, and with methods that build JSON values matching a resource type's schema.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use crate::protocol::{Attribute, Block, NestedBlock};
 use crate::value;
+
+// Values of `NestedBlock::nesting` in the plugin protocol.
+const LIST_NESTING: i32 = 2;
+const SET_NESTING: i32 = 3;
 
 /// The type of an argument, or of its elements.
 #[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
@@ -40,22 +45,24 @@ impl Attribute {
 
 impl NestedBlock {
     pub fn is_list(&self) -> bool {
-        self.nesting == 2
+        self.nesting == LIST_NESTING
     }
 
     /// Whether the blocks form a list or a set. Almost the only block that doesn't is `timeouts`.
     pub fn is_sequence(&self) -> bool {
-        matches!(self.nesting, 2 | 3)
+        matches!(self.nesting, LIST_NESTING | SET_NESTING)
     }
 }
 
 impl Block {
+    /// Finds the list or set of blocks at `path`.
     pub fn nested(&self, path: &str) -> Option<&NestedBlock> {
         let (parent, name) = value::split(path);
         let mut blocks = self.block(parent)?.blocks.iter();
         blocks.find(|nested| nested.name == name && nested.is_sequence())
     }
 
+    /// Returns the schema of the block at `path`, where `""` is this block itself.
     pub fn block(&self, path: &str) -> Option<&Block> {
         match path {
             "" => Some(self),
@@ -69,6 +76,7 @@ impl Block {
         attributes.find(|attribute| attribute.name == name)
     }
 
+    /// Returns the directly nested blocks that form a list or set.
     pub fn sequences(&self) -> impl Iterator<Item = &NestedBlock> {
         self.blocks.iter().filter(|nested| nested.is_sequence())
     }

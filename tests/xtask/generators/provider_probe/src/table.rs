@@ -1,4 +1,9 @@
-//! Renders the probe's results as `replaces.json`, in the format that gantrycd-ls reads.
+//! Renders the probe's results as `replaces.json`, the table that tells gantrycd-ls which arguments
+//! force replacement.
+//!
+//! Each resource type maps its arguments to a list of *traits* that refine this. For example,
+//! `"size":["may",{"default":8}]` says that only some changes to `size` force replacement, and that
+//! it defaults to 8. `ArgumentTrait` in `src/identity/replacement.rs` documents every trait.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -14,7 +19,8 @@ pub fn path(provider: &str) -> PathBuf {
     crate::in_repository(&format!("src/identity/{provider}/replaces.json"))
 }
 
-/// Renders the table with one line per type, so that a diff shows which types changed.
+/// Renders the table with one line per type, so that a diff shows which types changed. `version` is
+/// the provider's, and `unanswered` lists the types that couldn't be probed.
 pub fn render(
     version: &str,
     unanswered: &[&str],
@@ -42,14 +48,14 @@ pub fn line(type_name: &str, arguments: &Arguments, hints: &Hints) -> Map<String
             continue;
         }
         let is_added = |name: &str| hints.adds_trait(name, type_name, path);
-        line.insert(path.clone(), words(traits, is_added));
+        line.insert(path.clone(), list_traits(traits, is_added));
     }
     line
 }
 
 /// Lists an argument's traits by their names in the table, followed by its default if it has one.
-/// `is_added` says whether the hints add a trait, which is the only source of the last two.
-fn words(traits: &Traits, is_added: impl Fn(&str) -> bool) -> Json {
+/// `is_added` says whether `hints.json` adds a trait that the probe didn't find.
+fn list_traits(traits: &Traits, is_added: impl Fn(&str) -> bool) -> Json {
     let words = [
         ("may", traits.doubt.is_some()),
         ("computed", traits.is_computed),
@@ -59,6 +65,7 @@ fn words(traits: &Traits, is_added: impl Fn(&str) -> bool) -> Json {
         ("removed", traits.replaces_if_removed),
         ("new_block", traits.replaces_in_new_block),
         ("lost_element", traits.replaces_if_element_is_lost),
+        // The probe can't detect these two, so they only come from `hints.json`.
         ("ignorable", false),
         ("extended", false),
     ];

@@ -1,6 +1,9 @@
-//! Tests for the probe, including that the committed tables match what it generates. CI only
-//! installs the AWS provider, and probing all its types would take minutes, so only a sample is
-//! compared.
+//! Tests the provider probe, which asks real providers which arguments force replacement, and
+//! writes the results to a committed table for each provider, `replaces.json`.
+//!
+//! A table maps each type's arguments to a list of *traits*. An empty list means that any change
+//! forces replacement, `may` that only some do, and `removed` or `unknown` that removing the
+//! argument or making it unknown does too. `hints.json` holds the probe's manual exceptions.
 
 use std::path::PathBuf;
 use std::{env, fs};
@@ -13,7 +16,8 @@ use crate::provider_file::ProviderFile;
 use crate::versions::{TypeAnswer, find_differences};
 use crate::{PROVIDERS, generate, in_repository, keys, probe, table};
 
-/// A sample of types that covers both plugin SDKs, nested blocks, seeds, exceptions and secrets.
+/// The types to probe. CI only installs the AWS provider, and probing all its types would take
+/// minutes. These cover both plugin SDKs, nested blocks, secrets and types that need hints.
 const SAMPLE: [&str; 10] = [
     "aws_dynamodb_table",
     "aws_ebs_volume",
@@ -31,6 +35,11 @@ fn read_table(provider: &str) -> Json {
     serde_json::from_slice(&fs::read(table::path(provider)).unwrap()).unwrap()
 }
 
+/// Finds the installed AWS provider whose version is pinned in `.ci/versions`.
+fn pinned_aws_package() -> Package {
+    Package::find(&programs(), "aws", &["versions"]).unwrap()
+}
+
 /// Returns the directory where `.ci/install-programs` installs the providers.
 fn programs() -> PathBuf {
     let target = env::var_os("CARGO_TARGET_DIR").map_or(in_repository("target"), PathBuf::from);
@@ -40,9 +49,10 @@ fn programs() -> PathBuf {
 #[test]
 fn committed_aws_table_matches_the_real_provider_for_sample_types() {
     let (hints, table) = (Hints::read().unwrap(), read_table("aws"));
-    let package = Package::find(&programs(), "aws", &["versions"]).unwrap();
+    let package = pinned_aws_package();
     assert_eq!(table["version"], package.version);
     let mut provider = Provider::start(package).unwrap();
+    // Every type and argument that the hints name must exist in the provider's schema.
     generate::check_hints(&provider, &hints).unwrap();
     for type_name in SAMPLE {
         let committed = &table["types"][type_name];
@@ -50,8 +60,9 @@ fn committed_aws_table_matches_the_real_provider_for_sample_types() {
         // The generator also compares defaults with the previous major version, which CI doesn't
         // install. That step can only clear this trait, so take its result from the table.
         for (path, traits) in &mut arguments {
-            let words = committed[path].as_array();
-            traits.replaces_if_removed &= words.is_some_and(|it| it.contains(&json!("removed")));
+            let committed_traits = committed[path].as_array();
+            traits.replaces_if_removed &=
+                committed_traits.is_some_and(|it| it.contains(&json!("removed")));
         }
         let line = Json::Object(table::line(type_name, &arguments, &hints));
         assert_eq!(&line, committed, "{type_name}");
@@ -59,27 +70,32 @@ fn committed_aws_table_matches_the_real_provider_for_sample_types() {
 }
 
 #[test]
-fn each_type_in_types_json_is_probed_or_skipped_with_a_reason() {
+fn known_resource_type_that_was_not_probed_needs_a_reason_in_the_hints() {
     let hints = Hints::read().unwrap();
     for provider in PROVIDERS {
         let table = read_table(provider);
+        // `unanswered` lists the types that couldn't be probed. Those that gantrycd-ls knows from
+        // its `types.json` need a reason in the hints.
         let unanswered = table["unanswered"].as_array().unwrap().iter();
         let unanswered = Vec::from_iter(unanswered.filter_map(Json::as_str));
         generate::check_unanswered(provider, &unanswered, &hints).unwrap();
     }
+    // `aws_vpc` is such a type, and the hints give no reason for it.
     let error = generate::check_unanswered("aws", &["aws_vpc"], &hints).unwrap_err();
     assert!(error.to_string().contains("aws_vpc"), "{error}");
 }
 
 #[test]
 fn version_table_only_lists_arguments_that_differ_between_versions() {
-    // `line` holds the arguments that force replacement in a version, and `tried` holds others that
-    // were probed and don't. An argument in neither doesn't exist in that version.
+    // Builds one version's result. `line` holds the arguments that force replacement, and `tried`
+    // holds others that were probed and don't. An argument in neither doesn't exist in that
+    // version.
     let answer = |version: &str, line: Json, tried: &[&str]| TypeAnswer {
         version: version.to_owned(),
         line: line.as_object().unwrap().clone(),
         tried: tried.iter().map(|it| (*it).to_owned()).collect(),
     };
+    // Each made-up argument is named after what happened to it between versions 5 and 6.
     let pinned = json!({
         "same": [], "newer": [], "stricter": [], "default": ["removed", { "default": 2 }],
     });
@@ -90,18 +106,24 @@ fn version_table_only_lists_arguments_that_differ_between_versions() {
     let older = [answer("5.0.0", older, &["stricter"])];
     let found = find_differences("aws_x", &pinned, &older, &Hints::read().unwrap());
     let versions = |old, new| json!([{ "versions": { "5.0.0": old, "6.0.0": new } }]);
+    // `same` and `newer` are absent, because the pinned version's table already describes them.
     let expected = json!({
+        // Its default changed, so state from version 5 can look as if the argument was removed.
         "default": versions("may", "replaces"),
+        // It only exists in version 5, so its traits are kept here.
         "dropped": ["unknown"],
+        // It only forces replacement since version 6.
         "stricter": versions("never", "replaces"),
+        // It is updated in place since version 6.
         "updated": versions("may", "never"),
     });
     assert_eq!(Json::Object(found), expected);
 }
 
 #[test]
-fn secret_patterns_match_secrets_but_not_references_to_them() {
+fn secret_patterns_match_secrets_and_documents_but_not_ids_or_names() {
     let secrets = Hints::read().unwrap().secrets;
+    // Scripts and documents are treated as secrets too, because they can contain one.
     for path in [
         "admin_password",
         "admin_ssh_key.public_key",
@@ -122,24 +144,35 @@ fn secret_patterns_match_secrets_but_not_references_to_them() {
 #[test]
 fn replacement_rule_that_contradicts_the_real_provider_is_reported() {
     let hints = Hints::read().unwrap();
-    let package = Package::find(&programs(), "aws", &["versions"]).unwrap();
+    let package = pinned_aws_package();
     let mut provider = Provider::start(package).unwrap();
-    // Changing a queue's `name` forces replacement, but changing `delay_seconds` doesn't. Each case
-    // is a rule and the path at which the provider should contradict it, if any.
+    // A rule in `src/identity/providers` has a `key` that identifies the object, and says that the
+    // whole key forces replacement (`replaces`), that some arguments do (`replaced_by`), or that a
+    // new key `renames` the object. In reality, changing a queue's `name` forces replacement, but
+    // changing `delay_seconds` doesn't.
+    //
+    // Those are the only two configurable arguments in this key. The rest is template syntax, which
+    // the comparison must see past.
     let key = ["=queue", "name|lower, @endpoint", "delay_seconds + arn"];
+    // Each case is a rule, and the argument or flag that the provider should contradict, if any.
     for (mut rule, expected) in [
         (json!({ "key": key, "replaced_by": ["name"] }), None),
+        // Fails to say that `name` forces replacement.
         (json!({ "key": key }), Some("name")),
+        // Wrongly says that `delay_seconds` does too.
         (
             json!({ "key": key, "replaces": true }),
             Some("delay_seconds"),
         ),
+        // `replaced_by` is also checked for arguments outside the key.
         (json!({ "key": ["id"], "replaced_by": ["name"] }), None),
         (
             json!({ "key": ["id"], "replaced_by": ["delay_seconds"] }),
             Some("delay_seconds"),
         ),
+        // So are the arguments in the rule's scope, which is defined below as `name`.
         (json!({ "key": [], "scope": "named" }), Some("name")),
+        // `renames` is only correct if some part of the key can change in place.
         (json!({ "key": ["delay_seconds"], "renames": true }), None),
         (
             json!({ "key": ["name"], "replaces": true, "renames": true }),
@@ -157,16 +190,18 @@ fn replacement_rule_that_contradicts_the_real_provider_is_reported() {
 }
 
 #[test]
-fn unexplained_differences_and_unused_exceptions_are_errors() {
-    let reasons = json!([{ "arguments": "^vault_mount\\.path$", "because": "a test" }]);
-    let reasons: Vec<_> = serde_json::from_value(reasons).unwrap();
+fn rule_check_reports_unexplained_differences_and_unused_exceptions() {
+    // An exception allows a rule to differ from the real provider for the matching arguments.
+    let exceptions = json!([{ "arguments": "^vault_mount\\.path$", "because": "a test" }]);
+    let exceptions: Vec<_> = serde_json::from_value(exceptions).unwrap();
     let difference = |path: &str| keys::Difference {
         type_name: "vault_mount".to_owned(),
         path: path.to_owned(),
         problem: "differs".to_owned(),
     };
-    assert!(keys::find_errors(&[difference("path")], &reasons).is_empty());
-    let errors = keys::find_errors(&[difference("type")], &reasons);
+    assert!(keys::find_errors(&[difference("path")], &exceptions).is_empty());
+    // A difference in another argument is an error, and also leaves the exception unused.
+    let errors = keys::find_errors(&[difference("type")], &exceptions);
     assert_eq!(errors.len(), 2, "{errors:?}");
     assert_eq!(errors[0], "vault_mount.type differs");
     assert!(errors[1].contains("matches no difference"), "{errors:?}");

@@ -1,4 +1,9 @@
-//! Tries many different changes to one argument, and records which of them force replacement.
+//! Has the real provider plan many different changes (*trials*) to one argument, and records which
+//! of them force replacement.
+//!
+//! The argument is assumed to always force replacement until a trial raises a *doubt*, in which
+//! case `replaces.json` marks it `may`. An [`Outcome`] is `Some(true)` for a replacement,
+//! `Some(false)` for a plan without one, and `None` if the provider rejects the change.
 
 use anyhow::Result;
 use serde::{Deserialize, Serialize};
@@ -12,6 +17,9 @@ use crate::value::{self, UNKNOWN};
 /// The maximum number of values with which to try setting and removing an argument.
 const MAX_VALUES: usize = 12;
 
+/// The maximum number of values with which to try adding the argument's block.
+const MAX_NEW_BLOCK_VALUES: usize = 4;
+
 /// The prefix of [`Traits::doubt`] when the provider rejects every change to the argument.
 pub const REFUSED: &str = "refused: ";
 
@@ -22,16 +30,21 @@ pub struct Traits {
     /// describes the first trial that didn't force it.
     pub doubt: Option<String>,
     pub kind: Kind,
+    /// Whether the provider chooses the value if the argument is omitted.
     pub is_computed: bool,
     pub is_enumeration: bool,
     pub default: Json,
+    /// Whether a value that is only known after the apply forces replacement.
     pub replaces_if_unknown: bool,
     pub replaces_if_removed: bool,
+    /// Whether adding the block that contains the argument forces replacement.
     pub replaces_in_new_block: bool,
+    /// Whether removing an element from the list forces replacement.
     pub replaces_if_element_is_lost: bool,
 }
 
 impl Traits {
+    /// Whether the provider rejected every change to the argument.
     pub fn is_refused(&self) -> bool {
         self.doubt
             .as_ref()
@@ -87,17 +100,20 @@ struct Trials<'a, 'planner> {
 }
 
 impl Trials<'_, '_> {
-    /// Marks the argument as `may` if `condition` holds. Only the first reason is kept.
+    /// Marks the argument as `may` if `condition` holds. `reason` is a short label for the trial,
+    /// which appears in the probe's saved results. Only the first is kept.
     fn doubt_if(&mut self, condition: bool, reason: &str) {
         if condition {
             self.traits.doubt.get_or_insert_with(|| reason.to_owned());
         }
     }
 
+    /// Builds the smallest configuration that sets the argument to `content`. Null omits it.
     fn config(&self, content: &Json) -> Json {
         self.planner.config(self.path, content)
     }
 
+    /// Plans changing the argument from `old` to `new`.
     fn change(&mut self, old: &Json, new: &Json) -> Result<Outcome> {
         let (old, new) = (self.config(old), self.config(new));
         self.planner.edit_replaces(self.path, &old, &new)
@@ -121,6 +137,7 @@ impl Trials<'_, '_> {
     fn keep_value(&mut self) -> Result<()> {
         let normal = |content: &Json| content.to_string().to_lowercase().replace(' ', "");
         let configs = &self.planner.configs;
+        // `extended` marks a list to which the provider is known to add an element of its own.
         let is_extended = (configs.hints).adds_trait("extended", configs.type_name, self.path);
         for written in self.argument.few_values() {
             let state = self.planner.create(&self.config(written))?;
@@ -205,6 +222,8 @@ impl Trials<'_, '_> {
         Ok(())
     }
 
+    /// Returns the sample values that differ from the default, ignoring case and treating all empty
+    /// values as equal.
     fn values_besides_default(&self) -> Vec<Json> {
         let normal = |content: &Json| {
             (!value::is_empty(content)).then(|| content.to_string().to_lowercase())
@@ -223,7 +242,11 @@ impl Trials<'_, '_> {
             let nested = self.planner.configs.schema.nested(block);
             if nested.is_some_and(|nested| nested.min_items == 0) {
                 let old = self.planner.config(block, &json!([]));
-                for written in self.values_besides_default().iter().take(4) {
+                for written in self
+                    .values_besides_default()
+                    .iter()
+                    .take(MAX_NEW_BLOCK_VALUES)
+                {
                     let new = self.config(written);
                     outcomes.push(self.planner.edit_replaces(self.path, &old, &new)?);
                 }
@@ -262,6 +285,7 @@ impl Trials<'_, '_> {
         let spellings = configs.hints.spellings.iter();
         let spellings = spellings.filter(|it| it.arguments.matches(configs.type_name, self.path));
         let mut pairs = Vec::from_iter(spellings.map(|it| (it.recorded.clone(), &*it.written)));
+        // For a free-form string, also try a suffix like that of a more precise version number.
         if *self.argument.first_value() == self.argument.wrap(TEXTS[0]) {
             pairs.push((format!("{}.1", TEXTS[0]), TEXTS[0]));
         }

@@ -1,11 +1,13 @@
-//! Helpers for configurations and state represented as JSON. Values are addressed by paths without
-//! list indices, such as `boot_disk.size`.
+//! Helpers for a resource's configuration or state, represented as JSON in which each nested block
+//! is a list of objects. Values are addressed by paths without list indices, so `boot_disk.size`
+//! finds the 10 in `{"boot_disk": [{"size": 10}]}`.
 
 use serde_json::Value as Json;
 
 /// A placeholder for a value that is only known after the apply.
 pub const UNKNOWN: &str = "<unknown>";
 
+/// Appends a name to a block's path. This is the inverse of [`split`].
 pub fn join(block: &str, name: &str) -> String {
     if block.is_empty() {
         name.to_owned()
@@ -39,7 +41,8 @@ pub fn first_mut<'a>(object: &'a mut Json, path: &str) -> Option<&'a mut Json> {
     object.pointer_mut(&pointer(path))
 }
 
-/// Returns the values at `path` across all repetitions of its blocks.
+/// Returns the values at `path` across all repetitions of its blocks. If a value lacks the next
+/// name, for example because it is null, that value itself is returned.
 pub fn all<'a>(object: &'a Json, path: &str) -> Vec<&'a Json> {
     path.split('.').fold(vec![object], |parents, name| {
         let blocks = parents.into_iter().flat_map(elements);

@@ -1,5 +1,9 @@
-//! Generates `replaces_by_version.json`, which lists where older provider versions differ from
-//! `replaces.json`.
+//! Generates `replaces_by_version.json`. Its sibling `replaces.json` says which arguments force
+//! replacement in the pinned provider version, and this table lists where older versions differ.
+//!
+//! Both tables describe an argument with a list of *traits*, such as `may` (only some changes force
+//! replacement), `removed` (removing it does) and `{"default": 1}`. This one adds the effect in
+//! each version, as in `{"versions": {"5.0.0": "never", "6.0.0": "replaces"}}`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -38,7 +42,7 @@ pub fn path(provider: &str) -> PathBuf {
 }
 
 /// Returns the contents of a provider's `replaces_by_version.json`. Its `replaces.json` must be up
-/// to date.
+/// to date. The providers are installed in `programs`, and raw results are cached in `answers`.
 pub fn generate(name: &str, programs: &Path, answers: &Path) -> Result<String> {
     let hints = Hints::read()?;
     let pinned = Package::find(programs, name, &["versions", "provider-versions"])?;
@@ -46,7 +50,8 @@ pub fn generate(name: &str, programs: &Path, answers: &Path) -> Result<String> {
     let mut types = BTreeMap::<String, Vec<TypeAnswer>>::new();
     for (position, package) in older.iter().enumerate() {
         eprintln!("Asking version {}", package.version);
-        for (type_name, answer) in ask(package, older.get(position + 1), &hints, answers)? {
+        for (type_name, answer) in probe_version(package, older.get(position + 1), &hints, answers)?
+        {
             types.entry(type_name).or_default().push(answer);
         }
     }
@@ -61,18 +66,18 @@ pub fn generate(name: &str, programs: &Path, answers: &Path) -> Result<String> {
             lines.push(format!("{}:{}", json!(type_name), Json::Object(line)));
         }
     }
-    let asked = Vec::from_iter(older.iter().map(|package| &package.version));
+    let older_versions = Vec::from_iter(older.iter().map(|package| &package.version));
     Ok(format!(
         "{{\n\"version\":{},\n\"older\":{},\n\"types\":{{\n{}\n}}\n}}\n",
         table["version"],
-        json!(asked),
+        json!(older_versions),
         lines.join(",\n"),
     ))
 }
 
 /// Probes every type in one provider version. `previous` is the next older version, whose defaults
 /// may still appear in state.
-fn ask(
+fn probe_version(
     package: &Package,
     previous: Option<&Package>,
     hints: &Hints,
@@ -85,8 +90,8 @@ fn ask(
     let mut types = Vec::new();
     for type_name in provider.type_names() {
         let file = answers.join(format!("{type_name}.json"));
-        // The seeds are written for the pinned version. If an older one rejects them, we learn
-        // nothing about the type.
+        // The starting configurations in `hints.json` are written for the pinned version. If an
+        // older one rejects them, we learn nothing about the type.
         let Ok(mut arguments) = load_or_probe(&mut provider, &type_name, hints, &file)?.arguments
         else {
             continue;
@@ -149,12 +154,14 @@ pub fn find_differences(
     let paths = BTreeSet::from_iter(answers().flat_map(|answer| answer.line.keys()));
     let mut differences = Map::new();
     for path in paths {
-        let Some(newest) = answers().find_map(|answer| answer.line.get(path)?.as_array()) else {
+        let Some(newest_traits) = answers().find_map(|answer| answer.line.get(path)?.as_array())
+        else {
             continue;
         };
+        // The hints supply the effects in versions that we can't install.
         let mut effects = BTreeMap::from_iter(hints.effects_by_version(type_name, path));
         for answer in answers() {
-            if let Some(effect) = answer.find_effect(path, newest) {
+            if let Some(effect) = answer.find_effect(path, newest_traits) {
                 effects.insert(&answer.version, effect);
             }
         }
@@ -163,8 +170,10 @@ pub fn find_differences(
             .all(|it| Some(it) == effects.values().next());
         let mut facts = Vec::new();
         if !pinned.line.contains_key(path) {
+            // `replaces.json` has no traits for this argument, so include them here. If the
+            // versions disagree, `may` is recorded per version instead.
             facts.extend(
-                newest
+                newest_traits
                     .iter()
                     .filter(|it| do_all_agree || **it != "may")
                     .cloned(),
@@ -182,21 +191,22 @@ pub fn find_differences(
 
 impl TypeAnswer {
     /// Returns the effect of changing an argument in this version, or `None` if it wasn't probed.
-    /// `newest` holds the argument's traits in the newest version that lists it, which are the ones
-    /// that gantrycd-ls uses.
-    fn find_effect(&self, path: &str, newest: &[Json]) -> Option<Effect> {
+    /// `newest_traits` come from the newest version that lists the argument, and are the ones that
+    /// gantrycd-ls uses.
+    fn find_effect(&self, path: &str, newest_traits: &[Json]) -> Option<Effect> {
         let Some(facts) = self.line.get(path).and_then(Json::as_array) else {
             return self.tried.contains(path).then_some(Effect::Never);
         };
         // If the default differs, an argument that was never set would look as if it was removed.
-        let unwritten = |facts: &[Json]| {
+        // The default is given by either a `{"default": …}` object or `computed`.
+        let default_traits = |facts: &[Json]| {
             let facts = facts
                 .iter()
                 .filter(|it| it.is_object() || **it == "computed");
             Vec::from_iter(facts.cloned())
         };
-        let has_other_default =
-            newest.contains(&json!("removed")) && unwritten(facts) != unwritten(newest);
+        let has_other_default = newest_traits.contains(&json!("removed"))
+            && default_traits(facts) != default_traits(newest_traits);
         if facts.contains(&json!("may")) || has_other_default {
             return Some(Effect::May);
         }

@@ -1,4 +1,6 @@
-//! Reads the import code, acceptance tests and changelogs from a checkout of a provider's source.
+//! Reads a checkout of the AWS, Google or Azure provider's Go source to learn how each resource
+//! type is imported: which arguments the import sets, which of them the provider's acceptance tests
+//! verify, and which release added import support.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,13 +19,16 @@ use super::reading::{self, ImportCode};
 pub struct Checkout {
     /// The newest version in the changelog.
     pub version: String,
+    /// The analysis of the code that runs during an import, by type.
     pub code: BTreeMap<String, ImportCode>,
+    /// The arguments that the acceptance tests verify or skip after an import, by type.
     pub tests: BTreeMap<String, ImportTests>,
     /// The version that added import support, by type.
     pub first_imports: BTreeMap<String, String>,
 }
 
 impl Checkout {
+    /// Analyzes the checkout at `root`. Fails if it has no changelog or no importable type.
     pub fn read(root: &Path) -> Result<Self> {
         let mut checkout = Self::default();
         let changelogs = read_files(root, ".md")?;
@@ -37,8 +42,12 @@ impl Checkout {
         // Only the AWS provider uses constants for attribute names.
         let names = fs::read_to_string(root.join("names/attr_consts_gen.go"));
         let names = go::name_constants(&names.unwrap_or_default());
-        let places = ["internal/service", "internal/services", "google/services"];
-        let directories = places.iter().flat_map(|it| fs::read_dir(root.join(it)));
+        // Each service is one Go package. The AWS, Azure and Google providers keep them in these
+        // directories, respectively.
+        let service_roots = ["internal/service", "internal/services", "google/services"];
+        let directories = service_roots
+            .iter()
+            .flat_map(|it| fs::read_dir(root.join(it)));
         let mut directories = Vec::from_iter(directories.flatten().flatten().map(|it| it.path()));
         directories.sort();
         for directory in directories.iter().filter(|it| it.is_dir()) {
@@ -79,7 +88,8 @@ fn read_files(directory: &Path, ending: &str) -> Result<Files> {
     Ok(files)
 }
 
-/// Splits a changelog into `(version, notes)` pairs, newest first.
+/// Splits a changelog at headings such as `## 5.10.0 (May 1, 2023)` into `(version, notes)` pairs,
+/// newest first.
 fn releases(changelog: &str) -> impl Iterator<Item = (&str, &str)> {
     let sections = changelog.split("## ").filter_map(|it| it.split_once(' '));
     sections.filter(|(version, _)| version.starts_with(|it: char| it.is_ascii_digit()))
@@ -87,6 +97,8 @@ fn releases(changelog: &str) -> impl Iterator<Item = (&str, &str)> {
 
 /// Finds the version in which each type gained import support, according to a changelog.
 pub fn first_imports(changelog: &str) -> BTreeMap<String, String> {
+    // Matches notes such as `Add import support ([#2](link))`. The pull request link must follow
+    // directly, which rules out notes about importing a single argument.
     static NOTE: LazyLock<Regex> = LazyLock::new(|| {
         let adds = r"add(ed|s)? (resource )?import (support|capabilities)\W*\(\[";
         let supports = r"supports? (for )?import(ing)?\W*\(\[|added ability to import `\w+` \(";
@@ -94,6 +106,7 @@ pub fn first_imports(changelog: &str) -> BTreeMap<String, String> {
     });
     let mut versions = BTreeMap::new();
     for (version, notes) in releases(changelog) {
+        // The search for `mport`, which fits `import` and `Import`, spares most lines the regex.
         for note in notes
             .lines()
             .filter(|it| it.contains("mport") && NOTE.is_match(it))

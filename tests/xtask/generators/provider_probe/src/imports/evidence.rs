@@ -1,5 +1,9 @@
-//! Weighs the evidence on whether an import reads an argument: hints, recorded imports, and the
-//! provider's source code and acceptance tests.
+//! Decides whether importing a resource leaves one of its arguments *unread*, meaning that the
+//! state lacks the real value afterward, and how certain that is.
+//!
+//! The evidence consists of the manual corrections in `import_hints.json` (*hints*), recorded
+//! imports against an AWS emulator (*runs*), and the provider's source code and acceptance tests.
+//! Arguments are identified by dotted paths such as `boot_disk.size`.
 
 use std::collections::BTreeMap;
 
@@ -15,6 +19,7 @@ use crate::value;
 /// One type's recorded imports from `import_effects.json`, by argument path.
 pub type Runs = BTreeMap<String, RunList>;
 
+/// An argument's runs. The recording omits the list brackets if there is only one.
 #[derive(Deserialize)]
 #[serde(untagged)]
 pub enum RunList {
@@ -29,15 +34,20 @@ pub struct Run {
     /// The configured value, or null if the argument was omitted.
     #[serde(default)]
     pub written: Json,
+    /// The value in the state after the import.
     #[serde(default)]
     pub imported: Json,
 }
 
+/// What the first apply after a recorded import would do because of an argument.
 #[derive(Clone, Copy, PartialEq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RunResult {
+    /// Nothing, because the import read the argument.
     Read,
+    /// It replaces the object.
     Replaces,
+    /// It writes a secret again.
     Overwrites,
     /// The same change is planned without an import, so it is the emulator's fault and proves
     /// nothing.
@@ -60,6 +70,7 @@ pub struct Evidence<'a> {
 pub struct Suspicion {
     /// The value that the state contains after an import.
     pub recorded: Json,
+    /// Whether the evidence is conclusive. If it isn't, users get a warning instead of an error.
     pub is_certain: bool,
     /// For a block, whether the import omits the entire block rather than part of it.
     pub covers_block: bool,
@@ -106,19 +117,24 @@ impl Evidence<'_> {
         secret.is_some_and(|it| it.is_write_only)
     }
 
+    /// Whether a recorded import read a non-empty value for the argument.
     fn is_read_in_run(&self, path: &str) -> bool {
         let mut runs = self.runs(path).iter();
         runs.any(|run| run.result == RunResult::Read && !value::is_empty(&run.written))
     }
 
+    /// Whether an acceptance test sets the argument and compares it after an import.
     fn is_verified(&self, path: &str) -> bool {
         self.tests.is_some_and(|it| it.verified.contains(path))
     }
 
+    /// Whether an acceptance test excludes the argument from its comparison after an import, which
+    /// suggests that the import doesn't read it.
     fn is_skipped(&self, path: &str) -> bool {
         self.tests.is_some_and(|it| it.skipped.contains(path))
     }
 
+    /// Returns how the provider's source code populates the argument during an import.
     fn reading(&self, path: &str) -> Reading {
         let (Some(code), Some(block)) = (self.code, self.schema.block(value::split(path).0)) else {
             return Reading::Unclear;
@@ -149,30 +165,33 @@ impl Evidence<'_> {
     /// the argument.
     pub fn suspicion(&self, path: &str) -> Option<Suspicion> {
         let reading = self.reading(path);
-        let run = self.harmful_runs(path).next();
+        let harmful_run = self.harmful_runs(path).next();
         let (is_skipped, is_verified) = (self.is_skipped(path), self.is_verified(path));
         let hint = self.hints.find_unread(self.type_name, path);
-        let is_unset = !matches!(reading, Reading::Read | Reading::Mixed | Reading::Unclear);
+        let is_unread_in_source =
+            !matches!(reading, Reading::Read | Reading::Mixed | Reading::Unclear);
         let is_version = self.is_write_only_version(path);
         let is_certain = if let Some(hint) = hint {
+            // A hint is conclusive unless it sets `may`.
             !hint.may
         } else if is_version {
             // The version number only exists in the configuration, so no import can read it.
             true
-        } else if run.is_some() {
+        } else if harmful_run.is_some() {
             // The emulator may omit a value that the real cloud returns, so the source or the tests
             // must agree.
-            is_unset || is_skipped && reading != Reading::Read
+            is_unread_in_source || is_skipped && reading != Reading::Read
         } else if self.looks_unread(path, &reading) && !self.is_read_in_run(path) {
-            let is_clear = is_unset && is_skipped || reading == Reading::Copied;
-            is_clear && self.is_current && !is_verified
+            // Without a run, only the source of the pinned version can be conclusive.
+            let is_conclusive = is_unread_in_source && is_skipped || reading == Reading::Copied;
+            is_conclusive && self.is_current && !is_verified
         } else {
             return None;
         };
         if hint.is_none() && hints::has_match(&self.hints.harmless, self.type_name, path) {
             return None;
         }
-        let recorded = match (hint, run, &reading) {
+        let recorded = match (hint, harmful_run, &reading) {
             (Some(hint), ..) if !hint.recorded.is_null() => hint.recorded.clone(),
             (_, Some(run), _) if run.imported.is_boolean() => run.imported.clone(),
             (None, None, Reading::Constant(constant)) => constant.clone(),
@@ -180,7 +199,7 @@ impl Evidence<'_> {
         };
         let origins = [
             (" hint", hint.is_some()),
-            (" run", run.is_some()),
+            (" run", harmful_run.is_some()),
             (" skipped", is_skipped),
             (" verified", is_verified),
         ];
@@ -188,7 +207,7 @@ impl Evidence<'_> {
         Some(Suspicion {
             recorded,
             is_certain,
-            covers_block: hint.is_some() || run.is_some() || is_unset,
+            covers_block: hint.is_some() || harmful_run.is_some() || is_unread_in_source,
             origin: format!("{reading:?}{origins}"),
         })
     }

@@ -1,11 +1,13 @@
-//! Splits a provider's Go packages into functions. The code is formatted by `gofmt`, so this
-//! doesn't need a parser.
+//! Text-based helpers for searching a provider's Go source: they split a package into functions,
+//! follow the calls between them, and extract names and string literals. The code is formatted by
+//! `gofmt`, so none of this needs a parser.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
 
+/// A top-level Go function or method.
 pub struct Function<'a> {
     pub file: &'a str,
     pub name: &'a str,
@@ -17,6 +19,7 @@ pub struct Function<'a> {
 /// The contents of the files in one directory, by file name.
 pub type Files = BTreeMap<String, String>;
 
+/// The files of one Go package, with its functions indexed by name.
 pub struct GoPackage<'a> {
     pub files: &'a Files,
     functions: BTreeMap<&'a str, Vec<Function<'a>>>,
@@ -27,6 +30,7 @@ impl<'a> GoPackage<'a> {
         let mut functions = BTreeMap::<_, Vec<_>>::new();
         for (file, text) in files {
             for text in text.split("\nfunc ").skip(1) {
+                // A method starts with its receiver, as in `func (r Shop) Read()`.
                 let receiver = text.strip_prefix('(').and_then(|it| it.split_once(") "));
                 let signature = receiver.map_or(text, |(_, rest)| rest);
                 let name = words(signature).next().unwrap_or_default();
@@ -86,16 +90,19 @@ pub fn literals(code: &str) -> impl Iterator<Item = &str> {
     code.split('"').skip(1).step_by(2)
 }
 
-/// Returns each line that starts with `start`, along with the lines that continue its expression.
+/// Returns each line that begins with `start` after its indentation, along with the lines that
+/// continue its expression. For `Importer:`, that is the whole value of the struct field.
 pub fn sections<'a>(code: &'a str, start: &str) -> Vec<&'a str> {
     let indentation = |line: &str| line.len() - line.trim_start_matches('\t').len();
     let mut sections = Vec::new();
     for (position, _) in code.match_indices(start) {
-        let rest = &code[code[..position].trim_end_matches('\t').len()..];
-        if code[..code.len() - rest.len()].ends_with('\n') {
+        let line_start = code[..position].trim_end_matches('\t').len();
+        let (before, rest) = code.split_at(line_start);
+        if before.ends_with('\n') {
             let mut lines = rest.split_inclusive('\n');
             let first = lines.next().unwrap_or_default();
             let inner = lines.take_while(|line| {
+                // `}, ` closes a function literal, and further call arguments follow it.
                 let is_continued = line.trim_start().starts_with("}, ");
                 *line == "\n" || is_continued || indentation(line) > indentation(first)
             });
@@ -105,8 +112,8 @@ pub fn sections<'a>(code: &'a str, start: &str) -> Vec<&'a str> {
     sections
 }
 
-/// Turns `disk.0.size` into `disk.size`. Also drops `#` and `%`, which the SDK uses for the length
-/// of a list or map.
+/// Turns `disk.0.size` into `disk.size`. Also drops `#` and `%`, which Terraform's plugin SDK uses
+/// for the length of a list or map.
 pub fn without_indexes(path: &str) -> String {
     let names = path.split('.');
     let names = names.filter(|name| name.starts_with(|it: char| it.is_ascii_alphabetic()));

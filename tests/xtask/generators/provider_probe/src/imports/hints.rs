@@ -1,5 +1,6 @@
-//! Reads `import_hints.json`, which supplies facts that analyzing the provider's source doesn't
-//! reveal.
+//! Reads `import_hints.json`, which corrects the automatic analysis of a provider's source. That
+//! analysis looks for *unread* arguments: those whose real value is missing from the state after an
+//! import, so that the next apply may replace the object or overwrite a secret.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,7 +18,7 @@ pub struct ImportHints {
     pub unread: Vec<UnreadHint>,
     /// False positives: arguments that an import does read, or that a harmless update sets.
     pub harmless: Vec<Exception>,
-    /// Arguments that come from the import ID, and therefore need no confirmation.
+    /// Arguments that come from the import ID, and are therefore known to be read.
     pub id_parts: Vec<Exception>,
     /// Arguments whose update sends a password again.
     pub passwords: Vec<Exception>,
@@ -25,6 +26,7 @@ pub struct ImportHints {
     pub since: BTreeMap<String, Since>,
 }
 
+/// Declares arguments to be unread, and describes the consequences.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct UnreadHint {
@@ -33,8 +35,8 @@ pub struct UnreadHint {
     /// The value in the state after an import, if it isn't empty.
     #[serde(default)]
     pub recorded: Json,
-    /// Other values that an import does record for objects that have them, and that are therefore
-    /// harmless. A trailing `*` matches any text.
+    /// Configured values that are harmless, because an import does read these particular values. A
+    /// trailing `*` matches any text.
     #[serde(default)]
     pub imported: Vec<Json>,
     /// Whether updating the argument overwrites a secret or other content.
@@ -47,14 +49,17 @@ pub struct UnreadHint {
     /// Whether the damage is only possible, as opposed to confirmed.
     #[serde(default)]
     pub may: bool,
+    /// Required for readers of the JSON file, and otherwise unused.
     #[serde(rename = "because")]
     _reason: String,
 }
 
+/// The provider version from which a type can be imported.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Since {
     pub version: String,
+    /// Required for readers of the JSON file, and otherwise unused.
     #[serde(rename = "because")]
     _reason: String,
 }
@@ -72,6 +77,7 @@ impl ImportHints {
     }
 }
 
+/// Whether the pattern of any of the `exceptions` matches the argument `TYPE.PATH`.
 pub fn has_match(exceptions: &[Exception], type_name: &str, path: &str) -> bool {
     let mut patterns = exceptions.iter().map(|it| &it.arguments);
     patterns.any(|pattern| pattern.matches(type_name, path))

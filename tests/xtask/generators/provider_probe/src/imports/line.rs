@@ -1,4 +1,8 @@
-//! Builds a resource type's entry in `imports.json`.
+//! Builds a resource type's entry in `imports.json`, which has one line per type.
+//!
+//! The entry lists the arguments that an import leaves *unread* (missing from the state), if the
+//! next apply would therefore replace the object or overwrite a secret. [`Evidence`] names the
+//! suspects, and a *trial* plan with the real provider shows the damage that each would do.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,35 +20,46 @@ use crate::value;
 /// millions of paths.
 const MAX_DEPTH: usize = 5;
 
-/// One type's entry. The fields are documented on `ImportEffects` in
-/// `src/identity/import/effects.rs`, which reads it.
+/// One type's entry, which `ImportEffects` in `src/identity/import/effects.rs` reads.
 #[derive(Default, PartialEq, Serialize)]
 pub struct Line {
+    /// The unread arguments that do damage, by path.
     #[serde(skip_serializing_if = "is_default")]
     pub unread: BTreeMap<String, Unread>,
+    /// Arguments that would do damage if they were unread, with no evidence either way.
     #[serde(skip_serializing_if = "is_default")]
     unconfirmed: BTreeSet<String>,
+    /// Whether we have a recording of a real import of this type.
     #[serde(skip_serializing_if = "is_default")]
     run: bool,
+    /// The first provider version that accepts the type's import ID.
     #[serde(skip_serializing_if = "is_default")]
     pub since: Option<String>,
+    /// Whether the type has a sensitive attribute that can't be configured, such as a generated
+    /// key.
     #[serde(skip_serializing_if = "is_default")]
     generates_secret: bool,
 }
 
-/// An argument that an import doesn't read. The fields are documented on `UnreadRule` in
+/// An argument that an import doesn't read, in the format of `UnreadRule` in
 /// `src/identity/import/effects.rs`.
 #[derive(PartialEq, Serialize)]
 pub struct Unread {
+    /// What the next apply does: `replaces` or `overwrites`.
     effect: &'static str,
+    /// The configured values that do no damage.
     #[serde(skip_serializing_if = "is_default")]
     imported: Vec<Json>,
+    /// Whether the damage also occurs if the configuration omits the argument.
     #[serde(skip_serializing_if = "is_default")]
     omitted: bool,
+    /// A boolean argument that must be enabled for the damage to occur.
     #[serde(skip_serializing_if = "is_default")]
     with: Option<String>,
+    /// The `ignore_changes` entries that prevent the damage, unless the top-level name will do.
     #[serde(skip_serializing_if = "is_default")]
     ignore: Option<String>,
+    /// Whether the damage is only possible, as opposed to confirmed.
     #[serde(skip_serializing_if = "is_default")]
     may: bool,
 }
@@ -56,8 +71,10 @@ pub fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 pub struct LineBuilder<'a, 'planner> {
     evidence: &'a Evidence<'a>,
     planner: Planner<'planner>,
-    /// The type's entry in `replaces.json`.
+    /// The type's entry in `replaces.json`, which lists the arguments that force replacement.
     replacing: &'a Json,
+    /// Whether the planner has already searched for a minimal configuration that the provider
+    /// accepts. Only types that need a trial pay for that search.
     has_seed: bool,
     line: Line,
 }
@@ -106,6 +123,8 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
         Ok(())
     }
 
+    /// Adds an attribute to `unread` or `unconfirmed` if it belongs in either. See
+    /// [`Self::visit_block`] for `outer`.
     fn visit_attribute(
         &mut self,
         attribute: &Attribute,
@@ -117,6 +136,8 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
             self.line.generates_secret |= attribute.is_sensitive;
             return Ok(());
         }
+        // A write-only argument is never in the state. If it has a `_version` argument, that one is
+        // examined instead.
         if attribute.is_write_only {
             if evidence
                 .schema
@@ -136,21 +157,23 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
             return Ok(());
         }
         // `replaces.json` excludes maps and secrets, and only goes two blocks deep.
-        let is_listed = self.replacing.get(path).is_some();
-        let is_unlisted = attribute.is_sensitive
+        let is_in_table = self.replacing.get(path).is_some();
+        let is_excluded_from_table = attribute.is_sensitive
             || attribute.kind().is_none()
             || self.planner.configs.hints.secrets.contains(type_name, path);
-        let is_deep = path.split('.').count() > 3;
+        let is_too_deep = path.split('.').count() > 3;
         // A required argument in an optional block is effectively optional.
-        let top = path
+        let top_block = path
             .split('.')
             .next()
             .and_then(|it| evidence.schema.nested(it));
-        let is_optional = attribute.is_optional || top.is_some_and(|it| it.min_items == 0);
+        let is_optional = attribute.is_optional || top_block.is_some_and(|it| it.min_items == 0);
+        // Nothing shows this argument to be unread. It is unconfirmed if it forces replacement and
+        // nothing shows it to be read either.
         if is_optional
-            && (is_listed || is_unlisted && !is_deep)
+            && (is_in_table || is_excluded_from_table && !is_too_deep)
             && !evidence.is_confirmed(path)
-            && (is_listed || self.run_trial(path, &Json::Null, None)?.replaces == Some(true))
+            && (is_in_table || self.run_trial(path, &Json::Null, None)?.replaces == Some(true))
         {
             self.line.unconfirmed.insert(path.to_owned());
         }
@@ -197,6 +220,7 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
         if let Some(other) = hint.and_then(|it| it.imported_as.as_ref()) {
             ignore = Some(format!("{path}, {other}"));
         }
+        // The provider rejected every trial plan, so only the other evidence is left.
         let is_refused = trial.replaces.is_none();
         let (effect, is_proven) = if trial.replaces == Some(true) || has_run(RunResult::Replaces) {
             ("replaces", true)
@@ -211,6 +235,8 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
         };
         let is_replacing = effect == "replaces";
         let is_omitted_in_run = evidence.harmful_runs(path).any(|it| it.written.is_null());
+        // Keep the values that are harmless according to the trial or the hint, unless a recorded
+        // import contradicts that.
         let mut imported = trial.harmless;
         imported.extend(hint.into_iter().flat_map(|it| it.imported.clone()));
         imported.retain(|it| {

@@ -1,5 +1,9 @@
 //! Analyzes a provider's Go source to find out which arguments are set when a resource type is
 //! imported.
+//!
+//! An import runs the type's importer and then its Read function. These write to the state with
+//! `d.Set("name", value)`, and look up the prior state with `d.Get("name")`. [`ImportCode::find`]
+//! collects such calls line by line, and [`ImportCode::reading`] classifies an argument from them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -49,14 +53,18 @@ pub struct ImportCode {
 
 /// Maps each resource type in a package to the file that defines it.
 pub fn find_types<'a>(package: &GoPackage<'a>) -> BTreeMap<String, &'a str> {
+    // A line that names the type defined in its own file, such as `// @SDKResource("aws_vpc"` or
+    // `return "azurerm_shop"`.
     static DEFINITION: LazyLock<Regex> = LazyLock::new(|| {
         let starts = r"// @(?:SDK|Framework)Resource\(|[\w. ]+Name = |Name: +|return ";
         Regex::new(&format!(r#"^(?:{starts})"((?:aws|google|azurerm)_\w+)""#)).unwrap()
     });
+    // An entry in Azure's map of types, such as `"azurerm_shop": resourceShop()`. The type is
+    // defined wherever that constructor is.
     static REGISTRATION: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#""(azurerm_\w+)"(?::|\] =) +(\w+)\(\)"#).unwrap());
     let mut types = BTreeMap::new();
-    let is_resource = |file: &str| {
+    let is_resource_file = |file: &str| {
         let others = [
             "_test.go",
             "data_source",
@@ -66,7 +74,7 @@ pub fn find_types<'a>(package: &GoPackage<'a>) -> BTreeMap<String, &'a str> {
         ];
         !others.iter().any(|it| file.contains(it)) && !file.starts_with("list_google")
     };
-    for (file, text) in package.files.iter().filter(|it| is_resource(it.0)) {
+    for (file, text) in package.files.iter().filter(|it| is_resource_file(it.0)) {
         let prefixes = ["\"aws_", "\"google_", "\"azurerm_"];
         for line in text.lines() {
             if !prefixes.iter().any(|prefix| line.contains(prefix)) {
@@ -76,7 +84,7 @@ pub fn find_types<'a>(package: &GoPackage<'a>) -> BTreeMap<String, &'a str> {
                 types.entry(found[1].to_owned()).or_insert(file.as_str());
             } else if let Some(found) = REGISTRATION.captures(line)
                 && let Some(constructor) = package.find(&found[2], file)
-                && is_resource(constructor.file)
+                && is_resource_file(constructor.file)
             {
                 types.insert(found[1].to_owned(), constructor.file);
             }
@@ -92,6 +100,7 @@ impl ImportCode {
         let text = package.files[file].as_str();
         let fields = ["Importer:", "Read:", "ReadContext:", "ReadWithoutTimeout:"];
         let mut code = Vec::from_iter(fields.iter().flat_map(|it| go::sections(text, it)));
+        // Azure's typed resources implement an interface instead of filling in those fields.
         let is_typed = text.contains(") IDValidationFunc() ");
         if is_typed {
             let methods = ["Read", "CustomImporter"].map(|name| package.find(name, file));
@@ -103,6 +112,7 @@ impl ImportCode {
             let signature = function.text.lines().next().unwrap_or_default();
             signature.ends_with(".Resource {") || signature.ends_with(".Schema {")
         };
+        // Add the helpers that this code calls, except for those that don't run during an import.
         let is_wanted = |it: &Function| {
             let is_operation = it.is_method && ["Create", "Update", "Delete"].contains(&it.name);
             !is_schema(it) && !is_operation && !it.file.ends_with("_test.go")
@@ -131,12 +141,14 @@ impl ImportCode {
         for lookup in [".Get(\"", ".GetOk(\"", ".GetOkExists(\""] {
             for rest in line.split(lookup).skip(1) {
                 let path = go::without_indexes(rest.split('"').next().unwrap_or_default());
+                // Without an operator, the line returns the prior value unchanged.
                 if line.starts_with("return d.Get(") && !line.contains(['=', '&', '|']) {
                     self.copied.insert(path.clone());
                 }
                 self.looked_up.insert(path);
             }
         }
+        // A named group such as `(?P<name>[^/]+)` fills an argument from the import ID.
         let groups = line
             .split("(?P<")
             .skip(1)
@@ -149,13 +161,18 @@ impl ImportCode {
             let expressions = map.entry(name.to_owned()).or_default();
             expressions.push(expression.trim().to_owned());
         };
-        let key = |start: &str, end: &str| line.split_once(start)?.1.split_once(end);
-        if let Some((name, expression)) = key(".Set(\"", "\",") {
+        // Returns the name between `start` and `end`, and the rest of the line. The three branches
+        // below handle `d.Set("name", x)`, then `m["name"] = x` or `"name": x` in the map for a
+        // nested block, and finally `model.Field = x` or `Field: x` in a struct.
+        let split_assignment = |start: &str, end: &str| line.split_once(start)?.1.split_once(end);
+        if let Some((name, expression)) = split_assignment(".Set(\"", "\",") {
             // A resource identity repeats some arguments, but setting it doesn't populate them.
             if !line.contains("identity.Set(") {
                 add(&mut self.top_level, name, expression);
             }
-        } else if let Some((name, expression)) = key("[\"", "\"] =").or(key("\"", "\":")) {
+        } else if let Some((name, expression)) =
+            split_assignment("[\"", "\"] =").or(split_assignment("\"", "\":"))
+        {
             add(&mut self.nested, name, expression);
         } else if let Some((target, expression)) = line.split_once(" = ").or(line.split_once(": "))
         {
@@ -202,9 +219,11 @@ impl ImportCode {
         // A `flatten` function has other inputs too, and only takes some parts from the prior
         // state.
         let is_copy = |it: &&String| is_copy(it) && !it.to_lowercase().contains("flatten");
+        // Ignoring copies, `constants` is `Some` if every assigned expression is a literal.
         let others = expressions.iter().filter(|it| !is_copy(it));
         let constants = Option::<Vec<_>>::from_iter(others.map(|it| constant(it)));
         match constants.as_deref() {
+            // Every assignment is a copy.
             Some([]) => Reading::Copied,
             // Several constants, such as `true` in one branch and `false` in another, mean that the
             // argument is read.

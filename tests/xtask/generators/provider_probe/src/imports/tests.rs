@@ -1,5 +1,8 @@
-//! Tests the source analysis on small Go packages written in the styles of the AWS, Google and
-//! Azure providers.
+//! Tests the analysis that reads a provider's Go source to find out which arguments an import sets.
+//!
+//! The fixtures imitate the AWS and Azure providers, with made-up types for a shop that has a
+//! nested `till` block. In Go, `d.Set` writes an argument to the state, `d.Get` looks it up in the
+//! prior state, and `answer` stands for the cloud's response.
 
 use std::collections::BTreeSet;
 
@@ -153,6 +156,7 @@ resource "azurerm_stall" "test" {
 }
 "#;
 
+/// Returns the contents of a Go package with a single file.
 fn files(name: &str, text: &str) -> Files {
     Files::from([(name.to_owned(), text.to_owned())])
 }
@@ -167,26 +171,37 @@ fn import_code(type_name: &str, text: &str) -> Option<ImportCode> {
 #[test]
 fn arguments_are_classified_by_how_the_importer_and_read_function_set_them() {
     let code = import_code("aws_shop", SDK_RESOURCE).unwrap();
+    // `size` and `count` are assigned, which shows that the analysis found the code for the top
+    // level and for `till`. Only then can it conclude that another argument there is never set.
+    let siblings = ["size", "count"];
     for (path, expected) in [
+        // Captured from the import ID.
         ("name", Reading::Read),
+        // Set from the cloud's response.
         ("size", Reading::Read),
+        // Only set in `createShop` and in a comment.
         ("origin", Reading::Never),
+        // Set from the prior state, which is empty during an import.
         ("token", Reading::Copied),
+        // Always set to `true` by the importer.
         ("purge", Reading::Constant(json!(true))),
+        // Set, but also looked up in the prior state.
         ("plan", Reading::Mixed),
+        // Doesn't appear in the source.
         ("newer_argument", Reading::Unclear),
+        // Set by `flattenTill`, which takes `pin` from the prior state and omits `code`.
         ("till.count", Reading::Read),
         ("till.pin", Reading::Copied),
         ("till.code", Reading::Never),
     ] {
-        assert_eq!(code.reading(path, &["size", "count"]), expected, "{path}");
+        assert_eq!(code.reading(path, &siblings), expected, "{path}");
     }
     // Nothing in the block `foreign` is assigned, so another package might populate it.
     assert_eq!(code.reading("foreign.code", &["code"]), Reading::Unclear);
 }
 
 #[test]
-fn a_type_without_an_importer_has_no_import_code() {
+fn resource_type_without_an_importer_is_not_analyzed() {
     let text = SDK_RESOURCE.replace("Importer:", "Exists:");
     assert!(import_code("aws_shop", &text).is_none());
 }
@@ -194,17 +209,24 @@ fn a_type_without_an_importer_has_no_import_code() {
 #[test]
 fn model_fields_of_a_typed_azure_resource_are_mapped_to_arguments() {
     let code = import_code("azurerm_shop", TYPED_RESOURCE).unwrap();
-    let readings = ["size", "origin", "partner"].map(|path| code.reading(path, &["size"]));
+    // `Read` sets `size` from the response and `partner` from the prior state. Only `Create` sets
+    // `origin`.
+    let siblings = ["size"];
+    let readings = ["size", "origin", "partner"].map(|path| code.reading(path, &siblings));
     assert_eq!(readings, [Reading::Read, Reading::Never, Reading::Copied]);
 }
 
 #[test]
-fn import_steps_verify_the_preceding_configuration_except_skipped_paths() {
+fn skipped_and_verified_arguments_are_collected_from_acceptance_tests() {
     let files = files("shop_test.go", ACCEPTANCE_TESTS);
     let types = acceptance::read(&GoPackage::new(&files));
     let paths = |list: &str| BTreeSet::from_iter(list.split(' ').map(str::to_owned));
+    // The literal step skips `till.pin` and compares the rest of `withTill`, except for `purge`,
+    // since `false` is as good as unset. The helper's step skips `till` and `size`. A path is in
+    // both sets if one step skips it and another compares it.
     assert_eq!(types["aws_shop"].skipped, paths("size till till.pin"));
     assert_eq!(types["aws_shop"].verified, paths("size till till.count"));
+    // The `"size"` in the Go comment is not taken for a skipped path.
     assert_eq!(types["azurerm_stall"].skipped, paths("password"));
     assert_eq!(types["azurerm_stall"].verified, paths("size"));
 }
@@ -231,5 +253,6 @@ fn version_that_added_import_support_is_read_from_the_changelog() {
         json!(versions),
         json!({ "aws_shop": "5.10.0", "aws_till": "4.0.0" })
     );
+    // Only a version after 4.0.0, the oldest that the tables cover, is worth listing.
     assert!(is_recent("aws", "5.10.0") && !is_recent("aws", "4.0.0"));
 }

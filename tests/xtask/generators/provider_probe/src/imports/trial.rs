@@ -1,5 +1,8 @@
 //! Simulates the first plan after an import, where the configuration sets an argument that is
-//! missing from the state, to see whether the object would be replaced.
+//! missing from the state, to see whether the real provider would replace the object.
+//!
+//! A *written* value is one in the configuration, and a *recorded* value is one in the state. "The
+//! SDK" is Terraform's plugin SDK, which most resource types are built with.
 
 use anyhow::Result;
 use serde_json::{Value as Json, json};
@@ -16,6 +19,7 @@ pub struct Trial {
     pub replaces: Outcome,
     /// The configured values that don't force replacement.
     pub harmless: Vec<Json>,
+    /// Whether the object is replaced even if the configuration omits the argument.
     pub replaces_if_omitted: bool,
 }
 
@@ -30,15 +34,16 @@ pub fn run(
     let schema = planner.configs.schema;
     let is_block = schema.nested(path).is_some();
     let block = if is_block { path } else { value::split(path).0 };
+    // Learn which values the provider's validation allows in this block.
     planner.read_demands(block)?;
-    let on = json!(true);
-    let switch = Vec::from_iter(with.map(|name| (name, &on)));
+    let enabled = json!(true);
+    let with_setting = Vec::from_iter(with.map(|name| (name, &enabled)));
     let mut trial = Trial::default();
     if is_block {
         // The SDK doesn't see an empty block as a change, so set one argument in it.
         let arguments = planner.configs.arguments(path);
         let first = arguments.first().map(|it| (&*it.path, it.last_value()));
-        let settings = [switch, Vec::from_iter(first)].concat();
+        let settings = [with_setting, Vec::from_iter(first)].concat();
         let config = planner.configs.build(path, &settings);
         let config = fill_empty_block(planner, path, config);
         trial.replaces = plan(planner, path, &json!([]), &config)?;
@@ -60,13 +65,15 @@ pub fn run(
         _ => recorded,
     };
     let replaces = |planner: &mut Planner, written: &Json| {
-        let settings = [&switch[..], &[(path, written)]].concat();
+        let settings = [&with_setting[..], &[(path, written)]].concat();
         let config = planner.configs.build(block, &settings);
         plan(planner, path, recorded, &config)
     };
-    let is_listable = planner.configs.is_enumeration(path) || zero == Some(json!(false));
+    // Try up to 20 values of an enum or boolean, and two made-up ones of any other type. Add the
+    // zero value and the recorded one, which are the most likely to be harmless.
+    let is_enum_or_bool = planner.configs.is_enumeration(path) || zero == Some(json!(false));
     let samples = planner.configs.samples(path);
-    let mut values = samples[..samples.len().min(if is_listable { 20 } else { 2 })].to_vec();
+    let mut values = samples[..samples.len().min(if is_enum_or_bool { 20 } else { 2 })].to_vec();
     for special in [zero.as_ref(), Some(recorded)].into_iter().flatten() {
         if !special.is_null() && special != "" && !values.contains(special) {
             values.push(special.clone());
@@ -74,9 +81,11 @@ pub fn run(
     }
     for written in values {
         let outcome = replaces(planner, &written)?;
+        // A replacement outranks an update, which outranks a rejected plan.
         trial.replaces = trial.replaces.max(outcome);
-        let is_real = is_listable || written == 0 || written == *recorded;
-        if outcome == Some(false) && is_real && !written.is_array() {
+        // Made-up values aren't worth listing, because no user would configure them.
+        let is_realistic = is_enum_or_bool || written == 0 || written == *recorded;
+        if outcome == Some(false) && is_realistic && !written.is_array() {
             trial.harmless.push(written);
         }
     }

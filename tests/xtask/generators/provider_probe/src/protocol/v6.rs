@@ -1,5 +1,9 @@
-//! The schema messages of plugin protocol 6. Unlike in protocol 5, field 10 of an attribute holds
-//! its nested type. The probe leaves nested attributes unset.
+//! The schema messages of Terraform's plugin protocol 6, which are converted to the protocol 5
+//! types in the parent module.
+//!
+//! They need their own definitions because `is_write_only` moved from field 10 to field 11. Field
+//! 10 now holds an attribute's nested type, which the probe ignores because it never sets such
+//! attributes.
 
 use prost::Message;
 
