@@ -1,5 +1,7 @@
-//! Redirects downloads of the public `terraform-aws-modules` to the local Git clones in
-//! `GANTRYCD_MODULE_CLONES`.
+//! Lets the recorders and trials install the public `terraform-aws-modules` without network access.
+//!
+//! `GANTRYCD_MODULE_CLONES` names a directory of Git clones of those modules, and Git's `insteadOf`
+//! setting redirects each download there.
 
 use std::env;
 
@@ -9,8 +11,8 @@ use crate::tools::provider::cloud::Cloud;
 
 const PUBLIC_MODULES: &str = "https://github.com/terraform-aws-modules/";
 
-/// Starts an emulated AWS account, with `tool` set up to install the public modules from the
-/// clones.
+/// Starts an emulated AWS account, with `tool` (Terraform or OpenTofu) set up to install the public
+/// modules from the clones.
 pub fn start_cloud(tool: Tool) -> Cloud {
     let environment = git_environment();
     let mut cloud = Cloud::start(tool);

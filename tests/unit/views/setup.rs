@@ -1,5 +1,14 @@
-//! Tests for the settings that `init` proposes based on a repository's backend files, variable
-//! files and CI configuration. See [`workspace`] and [`check`] for the shorthand that they use.
+//! Tests for the settings that `gantrycd-ls init` proposes. It guesses which files each directory
+//! passes to Terraform with `-backend-config` and `-var-file`. In a proposed path, `*` stands for
+//! the name of an environment.
+//!
+//! In a test's files, `net/ backend(bucket) variables(size)` is a root module whose `s3` backend
+//! sets `bucket` and which declares the variable `size`. `net/dev.hcl sets(key)` is a file that
+//! sets `key`, and `#- PATH` starts a file that is given in full.
+//!
+//! [`check`] expects the proposed `stack` blocks for `gantrycd.hcl`, followed by any questions for
+//! the user. A block is written as `LABEL { ARGUMENTS }`, without quotes. The label `net@dev`
+//! selects one environment of `net`. An `s3` backend is complete once it has `bucket` and `key`.
 
 mod backend_config;
 mod workspaces;
@@ -10,59 +19,55 @@ use gantrycd_support::fixture::Fixture;
 use gantrycd_views::setup::Proposal;
 use indoc::{formatdoc, indoc};
 
-/// Expands a shorthand for a workspace into a fixture, one file per line:
-///
-/// - `net/ bucket var.size` is a root module in `net` whose `s3` backend sets `bucket`, and which
-///   declares the variable `size`.
-/// - `net/prod.hcl: bucket key` is a file that sets `bucket` and `key` to made-up values.
-///
-/// Everything from the first `#- PATH` line on is in the ordinary fixture format.
-fn workspace(files: &str) -> String {
-    let (short, literal) = files.split_at(files.find("#- ").unwrap_or(files.len()));
+/// Expands the notation described in the module docs into a fixture. Everything from the first
+/// `#- PATH` line on is copied unchanged.
+fn expand_files(files: &str) -> String {
+    let (summaries, full_files) = files.split_at(files.find("#- ").unwrap_or(files.len()));
     let mut text = String::new();
-    for line in short.lines().map(str::trim).filter(|it| !it.is_empty()) {
-        let (path, names) = line.split_once(' ').unwrap_or((line, ""));
-        let (variables, names): (Vec<_>, Vec<_>) = names
-            .split_whitespace()
-            .partition(|it| it.starts_with("var."));
-        let value = path.replace(['/', '.', ':', '_'], "-");
-        let arguments: String = names
-            .iter()
-            .map(|it| format!("{it} = \"x{value}x\"\n"))
-            .collect();
-        text += &match path.strip_suffix(':') {
-            Some(file) => format!("#- {file}\n{arguments}"),
-            None => {
-                formatdoc! {r#"
-                    #- {path}main.tf
-                    terraform {{
-                    backend "s3" {{
-                    {arguments}}}
-                    }}
-                "#}
-            }
-        };
-        text.extend(
-            variables
-                .iter()
-                .map(|it| format!("variable \"{}\" {{}}\n", &it[4..])),
-        );
+    for line in summaries.lines().map(str::trim).filter(|it| !it.is_empty()) {
+        let (path, _) = line.split_once(' ').unwrap();
+        // The values are made up, but differ from file to file.
+        let value = path.replace(['/', '.', '_'], "-");
+        let assign = |name| format!("{name} = \"x{value}x\"\n");
+        if path.ends_with('/') {
+            let arguments: String = names_in(line, "backend").map(assign).collect();
+            text += &formatdoc! {r#"
+                #- {path}main.tf
+                terraform {{
+                backend "s3" {{
+                {arguments}}}
+                }}
+            "#};
+            text.extend(names_in(line, "variables").map(|it| format!("variable \"{it}\" {{}}\n")));
+        } else {
+            text += &format!("#- {path}\n");
+            text.extend(names_in(line, "sets").map(assign));
+        }
     }
-    text + literal
+    text + full_files
 }
 
-/// Checks what `init` proposes for a [`workspace`], and returns the resulting `gantrycd.hcl`.
+/// Returns the names in a line's `keyword(a, b)` list, if it has one.
+fn names_in<'a>(line: &'a str, keyword: &str) -> std::str::SplitTerminator<'a, &'static str> {
+    let list = match line.split_once(&format!(" {keyword}(")) {
+        Some((_, rest)) => rest.split_once(')').unwrap().0,
+        None => "",
+    };
+    list.split_terminator(", ")
+}
+
+/// Checks what `gantrycd-ls init` proposes for `files`, and returns the resulting `gantrycd.hcl`.
 ///
-/// `expected` lists each proposed `stack` block as `LABEL { ARGUMENTS }` without quotes, then each
-/// question for the user as `DIRECTORIES? FIRST SENTENCE`. The new settings must also be valid, and
-/// running `init` again must add nothing.
+/// `expected` lists the `stack` blocks, then the first sentence of each question. The new settings
+/// must also be valid, and running the command again must add nothing.
 #[track_caller]
 pub(super) fn check(files: &str, expected: &[&str]) -> String {
-    let fixture = Fixture::new(&workspace(files));
+    let fixture = Fixture::new(&expand_files(files));
     let snapshot = fixture.snapshot();
     let proposal = Proposal::new(&snapshot);
     let edit = proposal.edit(&snapshot);
     let blocks = edit.blocks.iter().map(|block| {
+        // Skip the comment above the block, and the keyword `stack`.
         let words = block
             .lines()
             .skip(1)
@@ -73,7 +78,7 @@ pub(super) fn check(files: &str, expected: &[&str]) -> String {
     let questions = proposal.questions.iter().map(|(question, subjects)| {
         let start = question.split(". ").next().unwrap();
         format!(
-            "{}? {start}",
+            "question for {}: {start}",
             Vec::from_iter(subjects.iter().cloned()).join(" ")
         )
     });
@@ -96,22 +101,26 @@ const NO_FILE: &str =
 
 #[test]
 fn backend_files_are_recognized_by_their_content() {
+    // The extension doesn't matter, as long as the file sets only backend arguments.
     check(
-        "net/ var.size
-         net/env/dev/x.ini: bucket key region
-         net/env/dev/values.tfvars: size
-         net/env/prod/x.ini: bucket key
-         net/env/prod/values.tfvars: size
-         net/env/unused/values.tfvars: size",
+        indoc! {"
+            net/ backend() variables(size)
+            net/env/dev/x.ini sets(bucket, key, region)
+            net/env/dev/values.tfvars sets(size)
+            net/env/prod/x.ini sets(bucket, key)
+            net/env/prod/values.tfvars sets(size)
+            net/env/unused/values.tfvars sets(size)"},
         &["net { backend_files = [env/*/x.ini] var_files = [env/*/values.tfvars] }"],
     );
+    // None of these qualifies: a sample, a file with a variable, another backend's arguments, a
+    // file without `bucket` or `key`, invalid syntax and a computed value.
     check(
         indoc! {r#"
-            net/
-            net/prod.json.example: bucket key
-            net/prod.tfvars: bucket key size
-            net/azure.hcl: storage_account_name container_name key
-            net/region.hcl: region
+            net/ backend()
+            net/prod.json.example sets(bucket, key)
+            net/prod.tfvars sets(bucket, key, size)
+            net/azure.hcl sets(storage_account_name, container_name, key)
+            net/region.hcl sets(region)
             #- net/broken.hcl
             bucket = "b"
             key = "
@@ -119,11 +128,12 @@ fn backend_files_are_recognized_by_their_content() {
             bucket = var.b
             key = "k"
         "#},
-        &[&format!("net? {NO_FILE}")],
+        &[&format!("question for net: {NO_FILE}")],
     );
+    // JSON works too.
     check(
         indoc! {r#"
-            net/
+            net/ backend()
             #- net/state.json
             {"bucket": "b", "key": "k"}
         "#},
@@ -132,32 +142,53 @@ fn backend_files_are_recognized_by_their_content() {
 }
 
 #[test]
-fn ambiguous_file_is_a_backend_file_only_if_its_path_says_so() {
-    let lacks = "net? The backend is missing `bucket`, and no matching backend file was found";
-    check("net/ key var.bucket\nnet/prod.tfvars: bucket", &[lacks]);
+fn ambiguous_file_is_proposed_as_a_backend_file_only_if_named_backend() {
+    // `bucket` is both a variable and a missing backend argument, so the file could be either kind.
+    let question =
+        "question for net: The backend is missing `bucket`, and no matching backend file was found";
     check(
-        "net/ key var.bucket\nnet/backend.tfvars: bucket",
+        indoc! {"
+            net/ backend(key) variables(bucket)
+            net/prod.tfvars sets(bucket)"},
+        &[question],
+    );
+    check(
+        indoc! {"
+            net/ backend(key) variables(bucket)
+            net/backend.tfvars sets(bucket)"},
         &["net { backend_files = [backend.tfvars] var_files = [backend.tfvars] }"],
     );
-    check("net/ bucket key\nnet/other.hcl: bucket key", &[]);
+    // A complete backend is only overridden by files that are named like backend files.
     check(
-        "net/ bucket key\nnet/backend-a.hcl: key\nnet/backend-b.hcl: key",
+        indoc! {"
+            net/ backend(bucket, key)
+            net/other.hcl sets(bucket, key)"},
+        &[],
+    );
+    check(
+        indoc! {"
+            net/ backend(bucket, key)
+            net/backend-a.hcl sets(key)
+            net/backend-b.hcl sets(key)"},
         &["net { backend_files = [backend-*.hcl] }"],
     );
 }
 
 #[test]
 fn shared_files_in_parent_directories_are_proposed() {
+    // Each module takes the files from its ancestors' `config` folders, but `c` has none of its
+    // own.
     check(
-        "a/eu/net/ key var.bucket var.team var.project
-         a/us/net/ key var.bucket var.team var.project
-         b/eu/net/ key var.bucket var.team var.project
-         c/eu/net/ key
-         a/config/backend.tfvars: bucket
-         a/config/account.tfvars: team
-         b/config/backend.tfvars: bucket
-         b/config/account.tfvars: team
-         config/common.tfvars: project",
+        indoc! {"
+            a/eu/net/ backend(key) variables(bucket, team, project)
+            a/us/net/ backend(key) variables(bucket, team, project)
+            b/eu/net/ backend(key) variables(bucket, team, project)
+            c/eu/net/ backend(key)
+            a/config/backend.tfvars sets(bucket)
+            a/config/account.tfvars sets(team)
+            b/config/backend.tfvars sets(bucket)
+            b/config/account.tfvars sets(team)
+            config/common.tfvars sets(project)"},
         &[
             "a/*/net { backend_files = [../../config/backend.tfvars] var_files = \
              [../../../config/common.tfvars, ../../config/account.tfvars, \
@@ -165,57 +196,73 @@ fn shared_files_in_parent_directories_are_proposed() {
             "b/eu/net { backend_files = [../../config/backend.tfvars] var_files = \
              [../../../config/common.tfvars, ../../config/account.tfvars, \
              ../../config/backend.tfvars] }",
-            "c/eu/net? The backend is missing `bucket`, and no matching backend file was found",
+            "question for c/eu/net: The backend is missing `bucket`, and no matching backend file \
+             was found",
         ],
     );
+    // A shared file supplies the bucket, and each module's own files supply the key.
     check(
         indoc! {"
-            live/net/
-            live/web/
-            live/state.hcl: bucket
-            live/net/dev.conf: key
-            live/net/prod.conf: key
-            live/web/prod.conf: key"},
+            live/net/ backend()
+            live/web/ backend()
+            live/state.hcl sets(bucket)
+            live/net/dev.conf sets(key)
+            live/net/prod.conf sets(key)
+            live/web/prod.conf sets(key)"},
         &["live/* { backend_files = [../state.hcl, *.conf] }"],
     );
 }
 
 #[test]
 fn shared_backend_file_with_a_state_key_is_never_proposed_for_two_directories() {
+    // With the same `key`, `net` and `web` would share one state.
     check(
-        "net/\nweb/\nconfig/prod.hcl: bucket key",
-        &[&format!("net web? {NO_FILE}")],
+        indoc! {"
+            net/ backend()
+            web/ backend()
+            config/prod.hcl sets(bucket, key)"},
+        &[&format!("question for net web: {NO_FILE}")],
     );
+    // If there is only one module, the files must be meant for it.
     check(
-        "src/\nconfig/dev.hcl: bucket key\nconfig/prod.hcl: bucket key",
+        indoc! {"
+            src/ backend()
+            config/dev.hcl sets(bucket, key)
+            config/prod.hcl sets(bucket, key)"},
         &["src { backend_files = [../config/*.hcl] }"],
     );
+    // These files are named after `net`.
     check(
-        "net/\nweb/\nconfig/dev/net.hcl: bucket key\nconfig/prod/net.hcl: bucket key",
+        indoc! {"
+            net/ backend()
+            web/ backend()
+            config/dev/net.hcl sets(bucket, key)
+            config/prod/net.hcl sets(bucket, key)"},
         &[
             "net { backend_files = [../config/*/net.hcl] }",
-            &format!("web? {NO_FILE}"),
+            &format!("question for web: {NO_FILE}"),
         ],
     );
 }
 
 #[test]
-fn environment_in_a_stacks_path_selects_the_matching_files() {
+fn stack_in_a_prod_directory_is_given_the_prod_files() {
+    // No file is named after `test`.
     check(
         indoc! {"
-            dev/net/ key var.size
-            prod/net/ key var.size
-            test/net/ key
-            config/dev.hcl: bucket
-            config/prod.hcl: bucket
-            values/dev.tfvars: size
-            values/prod.tfvars: size"},
+            dev/net/ backend(key) variables(size)
+            prod/net/ backend(key) variables(size)
+            test/net/ backend(key)
+            config/dev.hcl sets(bucket)
+            config/prod.hcl sets(bucket)
+            values/dev.tfvars sets(size)
+            values/prod.tfvars sets(size)"},
         &[
             "dev/net { backend_files = [../../config/dev.hcl] var_files = \
              [../../values/dev.tfvars] }",
             "prod/net { backend_files = [../../config/prod.hcl] var_files = \
              [../../values/prod.tfvars] }",
-            "test/net? It's unclear which of these backend files belong together: \
+            "question for test/net: It's unclear which of these backend files belong together: \
              ../../config/dev.hcl, ../../config/prod.hcl",
         ],
     );
@@ -223,29 +270,31 @@ fn environment_in_a_stacks_path_selects_the_matching_files() {
 
 #[test]
 fn shared_files_meant_for_another_stack_are_not_proposed() {
+    // Each variable file is named after one of the modules.
     check(
         indoc! {"
-            net/ key var.size
-            web/ key var.size
-            config/dev.hcl: bucket
-            config/prod.hcl: bucket
-            values/prod/net.tfvars: size
-            values/prod/web.tfvars: size"},
+            net/ backend(key) variables(size)
+            web/ backend(key) variables(size)
+            config/dev.hcl sets(bucket)
+            config/prod.hcl sets(bucket)
+            values/prod/net.tfvars sets(size)
+            values/prod/web.tfvars sets(size)"},
         &[
             "net { backend_files = [../config/*.hcl] var_files = [../values/*/net.tfvars] }",
             "web { backend_files = [../config/*.hcl] var_files = [../values/*/web.tfvars] }",
         ],
     );
+    // Each region's file is only for the module below it.
     check(
         indoc! {"
-            eu/net/
-            eu/one.hcl: bucket
-            eu/net/dev.conf: key
-            eu/net/prod.conf: key
-            us/net/
-            us/two.hcl: bucket
-            us/net/dev.conf: key
-            us/net/prod.conf: key"},
+            eu/net/ backend()
+            eu/one.hcl sets(bucket)
+            eu/net/dev.conf sets(key)
+            eu/net/prod.conf sets(key)
+            us/net/ backend()
+            us/two.hcl sets(bucket)
+            us/net/dev.conf sets(key)
+            us/net/prod.conf sets(key)"},
         &[
             "eu/net { backend_files = [../one.hcl, *.conf] }",
             "us/net { backend_files = [../two.hcl, *.conf] }",
@@ -255,82 +304,110 @@ fn shared_files_meant_for_another_stack_are_not_proposed() {
 
 #[test]
 fn backend_files_of_a_sibling_stack_are_reused_only_if_there_are_several() {
-    let stacks = "account/ key\nweb/ key\naccount/backends/dev.hcl: bucket\n";
+    let stacks = indoc! {"
+        account/ backend(key)
+        web/ backend(key)
+        account/backends/dev.hcl sets(bucket)
+    "};
+    // Several files look like environments that `web` may share, although the user should confirm.
     check(
-        &format!("{stacks}account/backends/prod.hcl: bucket"),
+        &format!("{stacks}account/backends/prod.hcl sets(bucket)"),
         &[
             "web { backend_files = [../account/backends/*.hcl] }",
             "account { backend_files = [backends/*.hcl] }",
-            "web? It's unclear which of the shared backend files account/backends/*.hcl each \
-             directory uses, so every directory gets one stack per file",
+            "question for web: It's unclear which of the shared backend files \
+             account/backends/*.hcl each directory uses, so every directory gets one stack per \
+             file",
         ],
     );
+    // A single file is assumed to belong to `account` alone.
     check(
         stacks,
         &[
             "account { backend_files = [backends/dev.hcl] }",
-            "web? The backend is missing `bucket`, and no matching backend file was found",
+            "question for web: The backend is missing `bucket`, and no matching backend file was \
+             found",
         ],
     );
 }
 
 #[test]
-fn ambiguous_files_are_asked_about_instead_of_guessed() {
+fn init_asks_the_user_when_the_role_of_a_file_is_unclear() {
+    // The paths differ in two places, so no single environment name explains them.
     check(
-        "net/\nnet/a/eu/b.hcl: bucket key\nnet/b/us/b.hcl: bucket key",
-        &["net? It's unclear which of these backend files belong together: a/eu/b.hcl, b/us/b.hcl"],
+        indoc! {"
+            net/ backend()
+            net/a/eu/b.hcl sets(bucket, key)
+            net/b/us/b.hcl sets(bucket, key)"},
+        &[
+            "question for net: It's unclear which of these backend files belong together: \
+             a/eu/b.hcl, b/us/b.hcl",
+        ],
     );
+    // `*.tfbackend` files are found without a setting, so only variable files are proposed here.
     let net = indoc! {"
-        net/ var.size
-        net/prod.tfbackend: bucket key
-        net/pre-prod.tfbackend: bucket key
-        net/prod.tfvars: size
-        net/pre-prod.tfvars: size
-        net/terraform.tfvars: size
+        net/ backend() variables(size)
+        net/prod.tfbackend sets(bucket, key)
+        net/pre-prod.tfbackend sets(bucket, key)
+        net/prod.tfvars sets(size)
+        net/pre-prod.tfvars sets(size)
+        net/terraform.tfvars sets(size)
     "};
     check(
-        &format!("{net}net/common.tfvars: size"),
+        &format!("{net}net/common.tfvars sets(size)"),
         &["net { var_files = [common.tfvars, *.tfvars] }"],
     );
+    // Unlike `common.tfvars`, this file's name says nothing about which environments use it.
     check(
-        &format!("{net}net/sizes/large.tfvars: size"),
-        &["net? It's unclear which stacks use these variable files: sizes/large.tfvars"],
+        &format!("{net}net/sizes/large.tfvars sets(size)"),
+        &[
+            "question for net: It's unclear which stacks use these variable files: \
+             sizes/large.tfvars",
+        ],
     );
 }
 
 #[test]
 fn directories_with_the_same_settings_share_one_glob_label() {
     let with_files = |names: &[&str]| {
-        String::from_iter(
-            names
-                .iter()
-                .map(|it| format!("{it}/\n{it}/a.conf: bucket key\n{it}/b.conf: bucket key\n")),
-        )
+        String::from_iter(names.iter().map(|it| {
+            formatdoc! {"
+                {it}/ backend()
+                {it}/a.conf sets(bucket, key)
+                {it}/b.conf sets(bucket, key)
+            "}
+        }))
     };
     let files = with_files(&["live/a", "live/b", "live/c"]);
+    // The glob may also match a directory without a backend, or one that has no backend files yet.
     let unused = "#- live/old/main.tf\nresource \"aws_vpc\" \"v\" {}\n";
     check(
         &format!("{files}{unused}"),
         &["live/* { backend_files = [*.conf] }"],
     );
     check(
-        &format!("{files}live/new/"),
+        &format!("{files}live/new/ backend()"),
         &[
             "live/* { backend_files = [*.conf] }",
-            &format!("live/new? {NO_FILE}"),
+            &format!("question for live/new: {NO_FILE}"),
         ],
     );
+    // It must not match a module whose backend is already complete.
     check(
-        &format!("{files}live/complete/ bucket key"),
+        &format!("{files}live/complete/ backend(bucket, key)"),
         &["live/{a,b,c} { backend_files = [*.conf] }"],
     );
+    // A module with different files overrides the glob with its own block.
     check(
-        &format!("{files}live/other/\nlive/other/x.hcl: bucket key"),
+        &formatdoc! {"
+            {files}live/other/ backend()
+            live/other/x.hcl sets(bucket, key)"},
         &[
             "live/* { backend_files = [*.conf] }",
             "live/other { backend_files = [x.hcl] }",
         ],
     );
+    // The modules are at different depths.
     check(
         &with_files(&["live/a", "live/eu/b"]),
         &["live/** { backend_files = [*.conf] }"],
@@ -340,12 +417,13 @@ fn directories_with_the_same_settings_share_one_glob_label() {
 #[test]
 fn existing_settings_and_comments_are_preserved() {
     let files = indoc! {"
-        live/a/
-        live/a/x.hcl: bucket key
-        live/b/ bucket key
+        live/a/ backend()
+        live/a/x.hcl sets(bucket, key)
+        live/b/ backend(bucket, key)
         #- gantrycd.hcl
     "};
-    let key = "  backend_files = [\"x.hcl\"]\n";
+    let new_line = "  backend_files = [\"x.hcl\"]\n";
+    // A block for exactly this directory is extended in place.
     let text = check(
         &format!("{files}# first\nstack \"live/a\" {{ tool = \"tofu\" }} # last\n"),
         &["live/a { tool = tofu backend_files = [x.hcl] }"],
@@ -356,50 +434,55 @@ fn existing_settings_and_comments_are_preserved() {
             # first
             stack "live/a" {{
               tool = "tofu"
-            {key}}} # last
+            {new_line}}} # last
         "#}
     );
 
-    let (old, body) = (
+    // A glob block also covers `live/b`, so `live/a` gets a new block with a copy of its contents.
+    let (glob_header, body) = (
         r#"stack "live/*" {"#,
         "\n  # why\n  variables = { a = 1 }\n",
     );
     let text = check(
-        &format!("{files}{old}{body}}}\n"),
+        &format!("{files}{glob_header}{body}}}\n"),
         &["live/a { # why variables = { a = 1 } backend_files = [x.hcl] }"],
     );
     assert_eq!(
         text,
-        format!("{old}{body}}}\n\nstack \"live/a\" {{{body}{key}}}\n")
+        format!("{glob_header}{body}}}\n\nstack \"live/a\" {{{body}{new_line}}}\n")
     );
 
+    // An explicitly empty list is left alone.
     check(
         &format!("{files}stack \"live/a\" {{ backend_files = [] }}\n"),
-        &[&format!("live/a? {NO_FILE}")],
+        &[&format!("question for live/a: {NO_FILE}")],
     );
+    // No block is added if it would override a glob for one environment.
     check(
         &format!("{files}stack \"live/*@prod\" {{ tool = \"tofu\" }}\n"),
         &[
-            "live/a? A new `stack` block would override an existing one whose label is a glob \
-             containing `@`",
+            "question for live/a: A new `stack` block would override an existing one whose label \
+             is a glob containing `@`",
         ],
     );
 }
 
 #[test]
-fn files_workspaces_and_tool_are_taken_from_atlantis_projects() {
+fn stack_settings_are_derived_from_atlantis_projects() {
+    // `net` and `api` name their files in custom workflows. For `web`, Atlantis passes
+    // `env/WORKSPACE.tfvars` by default.
     check(
         indoc! {"
-            net/ var.size
-            web/ bucket key var.size
-            api/ bucket key var.size
-            states/one.hcl: bucket key
-            states/two.hcl: bucket key
-            values/one.txt: size
-            values/two.txt: size
-            web/env/blue.tfvars: size
-            web/env/green.tfvars: size
-            api/large.tfvars: size
+            net/ backend() variables(size)
+            web/ backend(bucket, key) variables(size)
+            api/ backend(bucket, key) variables(size)
+            states/one.hcl sets(bucket, key)
+            states/two.hcl sets(bucket, key)
+            values/one.txt sets(size)
+            values/two.txt sets(size)
+            web/env/blue.tfvars sets(size)
+            web/env/green.tfvars sets(size)
+            api/large.tfvars sets(size)
             #- atlantis.yaml
             version: 3
             projects:
@@ -425,10 +508,11 @@ fn files_workspaces_and_tool_are_taken_from_atlantis_projects() {
             "api { tool = tofu var_files = [large.tfvars] }",
         ],
     );
+    // YAML anchors and merge keys are resolved.
     check(
         indoc! {"
-            api/ bucket key var.size
-            api/large.tfvars: size
+            api/ backend(bucket, key) variables(size)
+            api/large.tfvars sets(size)
             #- atlantis.yaml
             defaults: &defaults { dir: other, workflow: large, terraform_distribution: opentofu }
             projects:
@@ -441,11 +525,14 @@ fn files_workspaces_and_tool_are_taken_from_atlantis_projects() {
     );
     check(
         indoc! {"
-            net/ bucket key
+            net/ backend(bucket, key)
             #- atlantis.yaml
             projects: [
         "},
-        &["atlantis.yaml? The Atlantis projects couldn't be read: this is not valid YAML"],
+        &[
+            "question for atlantis.yaml: The Atlantis projects couldn't be read: this is not \
+             valid YAML",
+        ],
     );
 }
 
@@ -453,12 +540,12 @@ fn files_workspaces_and_tool_are_taken_from_atlantis_projects() {
 fn workflow_matrix_pairs_backend_and_variable_files_with_different_names() {
     check(
         indoc! {"
-            net/ var.size
-            web/ bucket key
-            states/dev.hcl: bucket key
-            states/prod.hcl: bucket key
-            net/small.tfvars: size
-            net/large.tfvars: size
+            net/ backend() variables(size)
+            web/ backend(bucket, key)
+            states/dev.hcl sets(bucket, key)
+            states/prod.hcl sets(bucket, key)
+            net/small.tfvars sets(size)
+            net/large.tfvars sets(size)
             #- .github/workflows/apply.yml
             on: push
             jobs:
@@ -481,42 +568,68 @@ fn workflow_matrix_pairs_backend_and_variable_files_with_different_names() {
 
 #[test]
 fn variable_files_are_proposed_for_a_stack_with_a_complete_backend() {
+    // The file supplies a variable to `live/review`, and a backend argument to `live/account`.
     check(
         indoc! {"
-            live/account/ key
-            live/review/ bucket key var.bucket
-            live/tfvars/backends/live.tfvars: bucket"},
+            live/account/ backend(key)
+            live/review/ backend(bucket, key) variables(bucket)
+            live/tfvars/backends/live.tfvars sets(bucket)"},
         &[
             "live/review { var_files = [../tfvars/backends/live.tfvars] }",
             "live/account { backend_files = [../tfvars/backends/live.tfvars] }",
         ],
     );
+    // The module's path selects the `prod` file or folder.
     check(
-        "prod/net/ bucket key var.size\nvalues/prod.tfvars: size\nvalues/dev.tfvars: size",
+        indoc! {"
+            prod/net/ backend(bucket, key) variables(size)
+            values/prod.tfvars sets(size)
+            values/dev.tfvars sets(size)"},
         &["prod/net { var_files = [../../values/prod.tfvars] }"],
     );
-    let values = "values/dev/common.tfvars: size\nvalues/prod/common.tfvars: size";
+    let values = indoc! {"
+        values/dev/common.tfvars sets(size)
+        values/prod/common.tfvars sets(size)"};
     check(
-        &format!("prod/net/ bucket key var.size\n{values}"),
+        &formatdoc! {"
+            prod/net/ backend(bucket, key) variables(size)
+            {values}"},
         &["prod/net { var_files = [../../values/prod/common.tfvars] }"],
     );
-    let unclear = "net? It's unclear which stacks use these variable files:";
+    // Without an environment in its path, either folder could be meant.
+    let unclear = "question for net: It's unclear which stacks use these variable files:";
     check(
-        &format!("net/ bucket key var.size\n{values}"),
+        &formatdoc! {"
+            net/ backend(bucket, key) variables(size)
+            {values}"},
         &[&format!(
             "{unclear} ../values/dev/common.tfvars, ../values/prod/common.tfvars"
         )],
     );
+    // `workspace_key_prefix` suggests several states, and the file may be for just one of them.
     check(
-        "net/ bucket key workspace_key_prefix var.size\nnet/common.tfvars: size",
+        indoc! {"
+            net/ backend(bucket, key, workspace_key_prefix) variables(size)
+            net/common.tfvars sets(size)"},
         &[&format!("{unclear} common.tfvars")],
     );
+    // These look like alternatives.
     check(
-        "net/ bucket key var.size\nnet/small.tfvars: size\nnet/large.tfvars: size",
-        &["net? It's unclear which stacks use these variable files: large.tfvars, small.tfvars"],
+        indoc! {"
+            net/ backend(bucket, key) variables(size)
+            net/small.tfvars sets(size)
+            net/large.tfvars sets(size)"},
+        &[
+            "question for net: It's unclear which stacks use these variable files: large.tfvars, \
+             small.tfvars",
+        ],
     );
+    // Terraform loads `terraform.tfvars` by itself, and the other file sets no variable of `net`.
     check(
-        "net/ bucket key var.size\nnet/terraform.tfvars: size\nother.tfvars: name",
+        indoc! {"
+            net/ backend(bucket, key) variables(size)
+            net/terraform.tfvars sets(size)
+            other.tfvars sets(name)"},
         &[],
     );
 }
@@ -528,7 +641,10 @@ fn new_keys_are_added_to_an_existing_block_that_only_sets_scopes() {
         stack "net" { scopes = { aws = "x" } }
     "#};
     let text = check(
-        &format!("net/\nnet/state.conf: bucket key\n{settings}"),
+        &formatdoc! {"
+            net/ backend()
+            net/state.conf sets(bucket, key)
+            {settings}"},
         &["net { backend_files = [state.conf] }"],
     );
     assert!(
@@ -541,21 +657,25 @@ fn new_keys_are_added_to_an_existing_block_that_only_sets_scopes() {
 fn unrelated_file_does_not_prevent_an_unambiguous_proposal() {
     check(
         indoc! {"
-            net/
-            net/dev.hcl: bucket key
-            net/prod.hcl: bucket key
+            net/ backend()
+            net/dev.hcl sets(bucket, key)
+            net/prod.hcl sets(bucket, key)
             #- net/.terraform.lock.hcl
             #- net/.tflint.hcl
         "},
         &["net { backend_files = [*.hcl] }"],
     );
-    let files = "live/net/ var.size
-         live/net/env/dev/backend.tfvars: bucket key
-         live/net/env/dev/terraform.tfvars: size
-         live/net/env/prod/backend.tfvars: bucket key
-         live/net/env/prod/terraform.tfvars: size";
+    // Each environment has its own `terraform.tfvars`, so the one under `live/sql` is irrelevant.
+    let files = indoc! {"
+        live/net/ backend() variables(size)
+        live/net/env/dev/backend.tfvars sets(bucket, key)
+        live/net/env/dev/terraform.tfvars sets(size)
+        live/net/env/prod/backend.tfvars sets(bucket, key)
+        live/net/env/prod/terraform.tfvars sets(size)"};
     check(
-        &format!("{files}\nlive/sql/DEV-shop/terraform.tfvars: size"),
+        &formatdoc! {"
+            {files}
+            live/sql/DEV-shop/terraform.tfvars sets(size)"},
         &[
             "live/net { backend_files = [env/*/backend.tfvars] var_files = \
              [env/*/terraform.tfvars] }",
@@ -563,10 +683,12 @@ fn unrelated_file_does_not_prevent_an_unambiguous_proposal() {
     );
     // No file next to the backend files has this name, so the stacks might use this one too.
     check(
-        &format!("{files}\nlive/sql/DEV-shop/large.tfvars: size"),
+        &formatdoc! {"
+            {files}
+            live/sql/DEV-shop/large.tfvars sets(size)"},
         &[
             "live/net { backend_files = [env/*/backend.tfvars] }",
-            "live/net? It's unclear which stacks use these variable files: \
+            "question for live/net: It's unclear which stacks use these variable files: \
              ../sql/DEV-shop/large.tfvars",
         ],
     );
@@ -574,68 +696,81 @@ fn unrelated_file_does_not_prevent_an_unambiguous_proposal() {
 
 #[test]
 fn environments_of_an_incomplete_backend_are_guessed_from_variable_files() {
-    let asked = "The backend is missing `key`, and no matching backend file was found";
+    let no_key = "The backend is missing `key`, and no matching backend file was found";
     check(
-        "a/ bucket var.v
-         a/config/dev.tfvars: v
-         a/config/prod.tfvars: v
-         a/config/blue.tfvars: v",
+        indoc! {"
+            a/ backend(bucket) variables(v)
+            a/config/dev.tfvars sets(v)
+            a/config/prod.tfvars sets(v)
+            a/config/blue.tfvars sets(v)"},
         &[
             "a { backend_environments = [blue, dev, prod] var_files = [config/*.tfvars] }",
-            &format!("a? {asked}"),
-            "a? The environments were guessed from variable files alone",
+            &format!("question for a: {no_key}"),
+            "question for a: The environments were guessed from variable files alone",
         ],
     );
-    // One familiar name is enough if the files set the same variables.
+    // One familiar environment name, `prod`, is enough if the files set the same variables.
     check(
-        "a/ bucket var.v
-         a/config/t1.tfvars: v
-         a/config/prod.tfvars: v",
+        indoc! {"
+            a/ backend(bucket) variables(v)
+            a/config/t1.tfvars sets(v)
+            a/config/prod.tfvars sets(v)"},
         &[
             "a { backend_environments = [prod, t1] var_files = [config/*.tfvars] }",
-            &format!("a? {asked}"),
-            "a? The environments were guessed from variable files alone",
+            &format!("question for a: {no_key}"),
+            "question for a: The environments were guessed from variable files alone",
         ],
     );
     // These files set different variables, so they may be meant to be passed together.
     check(
-        "a/ bucket var.v var.w
-         a/config/dns.tfvars: w
-         a/config/prod.tfvars: v",
-        &[&format!("a? {asked}")],
+        indoc! {"
+            a/ backend(bucket) variables(v, w)
+            a/config/dns.tfvars sets(w)
+            a/config/prod.tfvars sets(v)"},
+        &[&format!("question for a: {no_key}")],
     );
     // The stack's path already determines its environment.
     check(
-        "prod/a/ bucket var.v
-         config/dev.tfvars: v
-         config/prod.tfvars: v",
-        &[&format!("prod/a? {asked}")],
+        indoc! {"
+            prod/a/ backend(bucket) variables(v)
+            config/dev.tfvars sets(v)
+            config/prod.tfvars sets(v)"},
+        &[&format!("question for prod/a: {no_key}")],
     );
 }
 
 #[test]
-fn environments_come_from_the_variable_folder_named_after_the_stack() {
-    let files = "values/net/dev.tfvars: size debug
-         values/net/prod.tfvars: size debug
-         values/net/lab.tfvars: size debug
-         values/watch/dev.tfvars: debug
-         values/watch/prod.tfvars: debug";
+fn environments_are_taken_from_a_tfvars_folder_named_after_the_stack() {
+    let files = indoc! {"
+        values/net/dev.tfvars sets(size, debug)
+        values/net/prod.tfvars sets(size, debug)
+        values/net/lab.tfvars sets(size, debug)
+        values/watch/dev.tfvars sets(debug)
+        values/watch/prod.tfvars sets(debug)"};
     check(
-        &format!("parts/net/ var.size var.debug\nvalues/net/common.tfvars: size\n{files}"),
+        &formatdoc! {"
+            parts/net/ backend() variables(size, debug)
+            values/net/common.tfvars sets(size)
+            {files}"},
         &[
             "parts/net { backend_environments = [dev, lab, prod] var_files = \
              [../../values/net/common.tfvars, ../../values/net/*.tfvars] }",
-            &format!("parts/net? {NO_FILE}"),
-            "parts/net? The environments were guessed from variable files alone",
+            &format!("question for parts/net: {NO_FILE}"),
+            "question for parts/net: The environments were guessed from variable files alone",
         ],
     );
     check(
-        &format!("parts/net/ var.size var.debug\nparts/net/prod.tfbackend: bucket key\n{files}"),
+        &formatdoc! {"
+            parts/net/ backend() variables(size, debug)
+            parts/net/prod.tfbackend sets(bucket, key)
+            {files}"},
         &["parts/net { var_files = [../../values/net/*.tfvars] }"],
     );
     // A stack for a single environment only uses that environment's file.
     check(
-        &format!("prod/net/ bucket key var.size var.debug\n{files}"),
+        &formatdoc! {"
+            prod/net/ backend(bucket, key) variables(size, debug)
+            {files}"},
         &["prod/net { var_files = [../../values/net/prod.tfvars] }"],
     );
 }

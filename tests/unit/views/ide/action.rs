@@ -1,4 +1,8 @@
-//! Tests for code actions, especially "fix all", which merges the safe fixes in one file.
+//! Tests for code actions, especially "fix all", which merges the fixes in one file that are safe
+//! to apply without review.
+//!
+//! In a fixture, `#- PATH` starts a file, and each line of a state file is a resource instance with
+//! its ARN.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -12,8 +16,8 @@ use gantrycd_views::ide::{actions, fix_all};
 use gantrycd_views::internals::merge_fixes;
 use indoc::indoc;
 
-/// A workspace with a redundant null tag and three misspelled tag keys, which have safe fixes, and
-/// a duplicate bucket, which doesn't.
+/// A workspace with a redundant null tag and three misspelled tag keys (`relam`), which have safe
+/// fixes. Stacks `a` and `b` also manage the same bucket, for which there is no safe fix.
 const WORKSPACE: &str = indoc! {r#"
     #- a/main.tf
     resource "aws_s3_bucket" "b" {
@@ -62,6 +66,8 @@ fn fix_all_applies_only_the_safe_fixes_in_the_given_file() {
             }
         "#}
     );
+    // After saving the result, other findings remain, but there is nothing left to fix in this
+    // file.
     std::fs::write(&path, apply_edits(&path, &fix.edits)).unwrap();
     let snapshot = fixture.snapshot();
     let findings = checks::run(&snapshot, &Default::default());
@@ -90,6 +96,7 @@ fn fixes_with_the_same_title_are_distinguished_by_position() {
         corrections.collect::<Vec<_>>()
     };
     let text = std::fs::read_to_string(&path).unwrap();
+    // Selecting the whole file covers both misspellings, so each title ends with `LINE:COLUMN`.
     assert_eq!(
         titles(Span::new(0, text.len())),
         [
@@ -97,15 +104,16 @@ fn fixes_with_the_same_title_are_distinguished_by_position() {
             "Write gantrycd:resource-identity-realm at 11:12",
         ]
     );
-    let one = text.find("relam").unwrap();
+    // A single fix needs no position.
+    let first_typo = text.find("relam").unwrap();
     assert_eq!(
-        titles(Span::empty_at(one)),
+        titles(Span::empty_at(first_typo)),
         ["Write gantrycd:resource-identity-realm"]
     );
 }
 
 /// Builds a safe fix that deletes these `(start, end)` byte ranges from a file.
-fn fix(path: &str, edits: &[(usize, usize)]) -> Fix {
+fn deletion_fix(path: &str, edits: &[(usize, usize)]) -> Fix {
     let edit = |(start, end): &(usize, usize)| Edit {
         location: Location {
             path: Arc::from(Path::new(path)),
@@ -124,7 +132,8 @@ fn fix(path: &str, edits: &[(usize, usize)]) -> Fix {
 #[test]
 fn first_of_two_overlapping_fixes_wins() {
     // Each case has several fixes, each a list of byte ranges, and the ranges left after merging.
-    for (fixes, made) in [
+    for (fixes, expected) in [
+        // Separate edits are all kept, and sorted.
         (&[&[(4, 8)][..], &[(0, 2)]][..], &[(0, 2), (4, 8)][..]),
         // A fix inside another, and a fix that starts inside another.
         (&[&[(4, 8)], &[(5, 6)], &[(7, 9)]], &[(4, 8)]),
@@ -142,19 +151,19 @@ fn first_of_two_overlapping_fixes_wins() {
         (&[&[(4, 8)], &[(0, 2), (7, 9)]], &[(4, 8)]),
         (&[&[(0, 2), (7, 9)], &[(4, 8)]], &[(0, 2), (7, 9)]),
     ] {
-        let fixes = fixes.iter().map(|it| fix("/a.tf", it));
+        let fixes = fixes.iter().map(|it| deletion_fix("/a.tf", it));
         let merged = merge_fixes(fixes, Path::new("/a.tf")).unwrap();
         let spans = merged.edits.iter().map(|it| it.location.span.range());
         let spans: Vec<_> = spans.map(|range| (range.start, range.end)).collect();
-        assert_eq!(spans, made);
+        assert_eq!(spans, expected);
     }
 }
 
 #[test]
 fn fix_all_does_not_edit_other_files_or_installed_modules() {
-    let other = fix("/b.tf", &[(0, 1)]);
+    let other = deletion_fix("/b.tf", &[(0, 1)]);
     assert_eq!(merge_fixes([other].into_iter(), Path::new("/a.tf")), None);
     let installed = "/a/.terraform/modules/m/main.tf";
-    let fix = fix(installed, &[(0, 1)]);
+    let fix = deletion_fix(installed, &[(0, 1)]);
     assert_eq!(merge_fixes([fix].into_iter(), Path::new(installed)), None);
 }

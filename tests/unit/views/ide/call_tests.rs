@@ -1,5 +1,9 @@
 //! Tests for code lenses, references and go to definition on module calls, Terragrunt units and
 //! hard-coded IDs.
+//!
+//! In a fixture, `#- PATH` starts a file, and each line of a state file is a resource instance.
+//! There, `arn=` sets its ARN, `.NAME=` any other attribute and `.NAME[]=` a list. A stack *reads*
+//! an object through a data source, and *uses* it by putting its ID or name in an argument.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_support::fixture;
@@ -7,8 +11,9 @@ use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::{NavigationTarget, definition, lens, lens_spans, references};
 use indoc::indoc;
 
-/// Stack `net` manages resources through local, installed and uninstalled modules. Stack `web`
-/// reads three of them with data sources, and hard-codes the ID of a security group.
+/// Stack `net` manages resources through four module calls: `vpc` and `vpc_unused` are local, `far`
+/// is installed from a registry, and `unread` isn't installed. Stack `web` reads three of the
+/// resources with data sources, and hard-codes the ID of a security group.
 const CALLS: &str = indoc! {r#"
     #- modules/vpc/main.tf
     module "groups" {
@@ -185,14 +190,16 @@ fn check_definitions(text: &str, expected: &[(&str, &str)]) {
 }
 
 #[test]
-fn module_call_shows_the_consumers_of_its_resources() {
+fn module_call_lens_and_hover_show_the_consumers_of_its_resources() {
     let expected = [
+        // Lines 1, 8 and 11 are the calls `vpc`, `far` and `unread`. `vpc_unused` has no consumers.
         "1: read by web -> web/main.tf:1",
         "1: used by web -> web/main.tf:4",
         "8: read by web -> web/main.tf:2",
         "11: read by web -> web/main.tf:3",
     ];
     assert_eq!(lenses(CALLS, "net/main.tf"), expected);
+    // Inside the module, the nested call and the role each show their own consumer.
     let nested = [
         "1: used by web -> web/main.tf:4",
         "4: read by web -> web/main.tf:1",
@@ -206,12 +213,13 @@ fn module_call_shows_the_consumers_of_its_resources() {
 }
 
 #[test]
-fn module_call_without_state_shows_consumers_that_refer_to_it_by_name() {
+fn module_call_lens_shows_consumers_by_name_even_without_state() {
     let expected = ["1: used by b -> b/main.tf:1 b/main.tf:5"];
     assert_eq!(lenses(WITHOUT_STATES, "a/main.tf"), expected);
-    let unread = WITHOUT_STATES.replace("../m", "acme/db-parameter-group/aws");
+    // If the module's code isn't available, the name in the call only suggests what it creates.
+    let not_installed = WITHOUT_STATES.replace("../m", "acme/db-parameter-group/aws");
     let expected = ["1: may be used by b -> b/main.tf:1 b/main.tf:5"];
-    assert_eq!(lenses(&unread, "a/main.tf"), expected);
+    assert_eq!(lenses(&not_installed, "a/main.tf"), expected);
 }
 
 #[test]
@@ -224,18 +232,22 @@ fn references_of_a_module_call_include_the_call_as_the_declaration() {
 
 #[test]
 fn terragrunt_unit_shows_the_units_that_depend_on_it() {
+    // The lens goes on the `terraform` block that sets the unit's source.
     let readers = "app/terragrunt.hcl:4 queue/terragrunt.hcl:3";
     let expected = [format!("4: read by 2 stacks -> {readers}")];
     assert_eq!(lenses(UNITS, "net/terragrunt.hcl"), expected);
+    // `queue` takes its source from `common.hcl`, so that file and its `include` show the lens.
     let by_include = ["2: read by app -> app/terragrunt.hcl:5"];
     assert_eq!(lenses(UNITS, "queue/terragrunt.hcl"), by_include);
     assert_eq!(
         lenses(UNITS, "common.hcl"),
         ["1: read by app -> app/terragrunt.hcl:5"]
     );
+    // `root.hcl` sets no source, and nothing depends on `app`.
     assert_eq!(lenses(UNITS, "root.hcl"), [""; 0]);
     assert_eq!(lenses(UNITS, "app/terragrunt.hcl"), [""; 0]);
 
+    // The references of one dependency on `net` are all the dependencies on it.
     let fixture = Fixture::new(&with_cursor(UNITS, r#"dependency "vpc""#));
     let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
     let found = references(&snapshot, &path, offset, false);
@@ -253,6 +265,7 @@ fn paths_in_a_terragrunt_unit_lead_to_their_files() {
             ("../modules//net", "modules/net/main.tf:1"),
             ("../modules/queue", "modules/queue/queue.tf:1"),
             ("../net\"", "net/terragrunt.hcl:5"),
+            // A remote source and an unrelated argument aren't local paths.
             ("git::", ""),
             ("commands", ""),
         ],
@@ -260,7 +273,7 @@ fn paths_in_a_terragrunt_unit_lead_to_their_files() {
 }
 
 #[test]
-fn unit_in_a_terragrunt_stack_file_shows_its_readers_and_leads_to_its_source() {
+fn unit_block_in_a_terragrunt_stack_file_has_a_lens_and_a_definition() {
     let text = indoc! {r#"
         #- live/terragrunt.stack.hcl
         unit "net" {
@@ -292,20 +305,24 @@ fn hard_coded_id_leads_to_the_resource_that_manages_it() {
     check_definitions(
         CALLS,
         &[
+            // The ID in `terraform.tfvars`, and in a comment.
             ("sg-0123456789abcdef0\"]", "modules/groups/main.tf:1"),
             ("sg-0123456789abcdef0,", "modules/groups/main.tf:1"),
+            // No stack manages this ID.
             ("sg-0aaaa", ""),
         ],
     );
 }
 
 #[test]
-fn name_leads_to_its_owner_only_where_it_reaches_a_referencing_argument() {
+fn hard_coded_name_has_a_definition_only_if_it_is_used_to_refer_to_an_object() {
     check_definitions(
         WITHOUT_STATES,
         &[
+            // These strings end up in `parameter_group_name`, directly or through a local.
             ("tuned\" # direct", "m/main.tf:2"),
             ("tuned\" # passed", "m/main.tf:2"),
+            // These don't, and the last one declares a name instead of referring to it.
             ("tuned\" # text", ""),
             ("tuned\" # unrelated", ""),
             ("shop-other", ""),

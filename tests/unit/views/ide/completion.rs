@@ -1,4 +1,5 @@
-//! Tests for completing gantrycd's tags, ignore comments and allow comments.
+//! Tests for completing gantrycd's tags and comments. In a fixture, `#- PATH` starts a file, and
+//! `$0` marks the cursor.
 
 mod allow_comment;
 mod ignore_comment;
@@ -21,7 +22,9 @@ fn tags_are_completed_in_a_shared_file_once_a_stack_symlinks_to_it() {
     "#});
     let (shared, offset) = fixture.cursor();
     let count = || gantrycd_views::ide::completion(&fixture.snapshot(), &shared, offset).len();
+    // No stack includes the shared file yet, so nothing shows that this map holds tags.
     assert_eq!(count(), 0);
     std::os::unix::fs::symlink(&shared, fixture.path("a/tags.tf")).unwrap();
+    // Now the keys of gantrycd's two tags, realm and ID, are offered.
     assert_eq!(count(), 2);
 }

@@ -1,12 +1,19 @@
 //! Tests for "go to definition" on a data source, which leads to the *owner*: the resource in
 //! another stack that manages the object it reads.
+//!
+//! In a fixture, `#- PATH` starts a file, and each line of a state file is a resource instance.
+//! There, `arn=` sets its ARN, and `id=` and `realm=` set gantrycd's tags. Two instances are the
+//! same object if their realms are equal and so are their IDs. The ID is the ARN unless the tag
+//! overrides it, and `id=null` opts out.
 
 use gantrycd_identity::{IdOrigin, Identity};
-use gantrycd_support::fixture::{Fixture, describe_targets};
+use gantrycd_support::fixture::{Fixture, TWO_STACKS, describe_targets};
 use gantrycd_views::ide::definition;
 use gantrycd_views::internals::identity_has_name;
 use indoc::{formatdoc, indoc};
 
+/// Stack `web` has a data source for each scenario. Most owners are in stack `account`, but the
+/// queue's is in `gone/only.tfstate`, a state file without configuration.
 const WORKSPACE: &str = indoc! {r#"
     #- account/terraform.tfstate
     aws_iam_role.deploy arn=arn:aws:iam::111122223333:role/ci/deploy
@@ -92,8 +99,11 @@ fn definition_in(text: &str) -> Option<(String, Vec<String>)> {
     let definition = definition(&snapshot, &path, offset)?;
     assert!(definition.span.touches(offset));
     let source = snapshot.source(&path).unwrap();
-    let named = source.slice(definition.span).to_owned();
-    Some((named, describe_targets(&snapshot, &definition.targets)))
+    let highlighted = source.slice(definition.span).to_owned();
+    Some((
+        highlighted,
+        describe_targets(&snapshot, &definition.targets),
+    ))
 }
 
 const ROLE: &str = r#"account/main.tf:1 resource "aws_iam_role" "deploy""#;
@@ -103,27 +113,29 @@ fn the_header_of_a_data_block_leads_to_the_owner() {
     let header = r#"data "aws_iam_role" "deploy""#;
     let expected = Some((header.to_owned(), vec![ROLE.to_owned()]));
     assert_eq!(definition_at(header), expected);
-    assert_eq!(
-        definition_at("aws_iam_role\" \"deploy\" {\n  name        "),
-        expected
-    );
-    assert_eq!(
-        definition_at(" {\n  name        "),
-        expected,
-        "after the last label"
-    );
-    assert_eq!(definition_at("{\n  name        "), None, "the brace");
+    let in_header =
+        |marked: &str| definition_in(&WORKSPACE.replacen(&format!("{header} {{"), marked, 1));
+    assert_eq!(in_header(r#"data "$0aws_iam_role" "deploy" {"#), expected);
+    assert_eq!(in_header(r#"data "aws_iam_role" "deploy"$0 {"#), expected);
+    // The brace isn't part of the header.
+    assert_eq!(in_header(r#"data "aws_iam_role" "deploy" $0{"#), None);
 }
 
 #[test]
 fn an_argument_that_names_the_object_leads_to_the_owner() {
-    let leads = |text: &str, named: &str| {
+    let assert_leads_to_role = |text: &str, highlighted: &str| {
         let found = definition_at(text).unwrap_or_else(|| panic!("{text}"));
-        assert_eq!(found, (named.to_owned(), vec![ROLE.to_owned()]), "{text}");
+        assert_eq!(
+            found,
+            (highlighted.to_owned(), vec![ROLE.to_owned()]),
+            "{text}"
+        );
     };
-    leads(r#"name        = "deploy""#, "name");
-    leads("\"deploy\"\n  description", "\"deploy\"");
-    leads("arn         =", "arn");
+    // In `data.aws_iam_role.deploy`: the key and the value of `name`, and the key `arn`.
+    assert_leads_to_role(r#"name        = "deploy""#, "name");
+    assert_leads_to_role("\"deploy\"\n  description", "\"deploy\"");
+    assert_leads_to_role("arn         =", "arn");
+    // Its other arguments don't name the role, and references are left to other language servers.
     for other in [
         "description",
         "\"depl\"",
@@ -133,8 +145,8 @@ fn an_argument_that_names_the_object_leads_to_the_owner() {
     ] {
         assert_eq!(definition_at(other), None, "{other}");
     }
-    // The topic declares its own ID in a tag, so only an argument with that value names it. A
-    // reference such as `var.topic` is left to other language servers.
+    // The topic's ID tag is `the-alerts`, so only the argument with that value names it, and
+    // neither `name` nor `arn` does.
     let topic = vec![r#"account/main.tf:4 resource "aws_sns_topic" "alerts""#.to_owned()];
     assert_eq!(
         definition_at("topic = var.topic"),
@@ -158,13 +170,13 @@ fn owner_without_configuration_leads_to_its_state_file() {
 }
 
 #[test]
-fn no_definition_unless_it_is_certainly_the_same_object() {
+fn there_is_no_definition_unless_another_stack_is_known_to_own_the_object() {
     for (text, reason) in [
         (r#"data "aws_sns_topic" "no_realm""#, "another realm"),
         (r#"data "aws_iam_role" "own""#, "the same stack"),
         (
             "data \"aws_secretsmanager",
-            "its ARN belongs to another object",
+            "a secret version has the ARN of its secret, so it isn't the owner",
         ),
         (r#"data "aws_kms_key""#, "the owner opted out"),
         (r#"data "aws_iam_role" "ignored""#, "the reader opted out"),
@@ -183,10 +195,15 @@ fn definition_works_in_json_files_and_with_windows_line_endings() {
         #- web/x.tf.json
         {"data": {"aws_iam_role": {"$0deploy": {}}}}
     "#};
-    let rest = WORKSPACE.replace("\"deploy\" {\n  name        ", "\"e\" {\n  name        ");
+    // Rename the HCL block, so that the JSON block takes over its address.
+    let rest = WORKSPACE.replace(
+        r#"data "aws_iam_role" "deploy""#,
+        r#"data "aws_iam_role" "e""#,
+    );
     let found = definition_in(&format!("{rest}{json}"));
     assert_eq!(found, Some(("\"deploy\"".into(), vec![ROLE.into()])));
 
+    // A byte order mark, `\r\n` and a multi-byte character must not shift the highlighted range.
     let text = WORKSPACE.replacen("data \"aws_iam", "/* é */ data $0\"aws_iam", 1);
     let fixture = Fixture::windows(&text);
     let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
@@ -202,6 +219,7 @@ fn definition_works_in_json_files_and_with_windows_line_endings() {
 
 #[test]
 fn object_with_several_owners_leads_to_all_of_them() {
+    // Insert a second stack that manages the same role.
     let text = WORKSPACE.replace(
         "#- gone/",
         indoc! {r#"
@@ -221,8 +239,9 @@ fn object_with_several_owners_leads_to_all_of_them() {
 
 #[test]
 fn data_source_in_a_shared_module_leads_to_the_owner_for_each_stack() {
+    // In `TWO_STACKS`, stacks `a` and `b` both call the module in `m`.
     let (_, targets) = definition_in(&formatdoc! {r#"
-        {}
+        {TWO_STACKS}
         #- a/terraform.tfstate
         module.m.data.aws_s3_bucket.b arn=arn:aws:s3:::x
         #- b/terraform.tfstate
@@ -235,7 +254,7 @@ fn data_source_in_a_shared_module_leads_to_the_owner_for_each_stack() {
         #- own/terraform.tfstate
         aws_s3_bucket.x arn=arn:aws:s3:::x
         aws_s3_bucket.y arn=arn:aws:s3:::y
-    "#, gantrycd_support::fixture::TWO_STACKS})
+    "#})
     .unwrap();
     let expected = [
         r#"own/main.tf:1 resource "aws_s3_bucket" "x""#,
@@ -245,7 +264,7 @@ fn data_source_in_a_shared_module_leads_to_the_owner_for_each_stack() {
 }
 
 #[test]
-fn name_matches_the_whole_id_or_whole_segments_of_an_arns_resource_part() {
+fn name_matches_an_id_only_in_whole_segments() {
     let identity = |id: &str| Identity {
         id: id.into(),
         realm: None,
@@ -259,6 +278,7 @@ fn name_matches_the_whole_id_or_whole_segments_of_an_arns_resource_part() {
         ("role", true),
         ("deplo", false),
         ("eploy", false),
+        // Only the resource part of an ARN is searched, not its account or service.
         ("111122223333", false),
         ("iam", false),
         ("", false),

@@ -1,5 +1,9 @@
 //! Tests for hover, navigation and completion of GitHub environments and variables, both in the
 //! settings file that declares them and in the workflows that use them.
+//!
+//! In a fixture, `#- PATH` starts a file. Tests place the cursor with a snippet of [`FILES`] that
+//! contains `$0`, such as `Li$0ve`. GitHub ignores the case of names, so the fixture varies it to
+//! keep these snippets unique.
 
 use std::time::UNIX_EPOCH;
 
@@ -11,6 +15,8 @@ use gantrycd_views::ide;
 use indoc::{formatdoc, indoc};
 
 /// A settings file, a workflow, the stack that it deploys, and a cached copy of what is on GitHub.
+/// Job `deploy` runs in environment `live`, while the environment of job `any` is unknown. The
+/// workflow also has decoys: `vars.REALM` in a string, a comment, an input and plain shell code.
 const FILES: &str = indoc! {r#"
     #- .github/settings.hcl
     environments = [
@@ -43,7 +49,7 @@ const FILES: &str = indoc! {r#"
 
 /// Returns [`FILES`] with a cursor, given as a snippet containing `$0`. The cached copy is dated
 /// three hours ago.
-fn at(cursor: &str) -> String {
+fn with_cursor(cursor: &str) -> String {
     let time = UNIX_EPOCH.elapsed().unwrap().as_secs() - 3 * 3600;
     FILES
         .replacen(&cursor.replace("$0", ""), cursor, 1)
@@ -51,32 +57,40 @@ fn at(cursor: &str) -> String {
 }
 
 #[test]
-fn hover_shows_the_value_on_github_and_its_users() {
+fn variable_hover_shows_its_value_on_github_and_where_it_is_used() {
     let expected = "Variable `REALM` in environment `live`  \nDeclared: `new`  \n\
         On GitHub: `old`, as of 3 hours ago\n\n\
         Workflows: [deploy.yml:7](.github/workflows/deploy.yml:7), \
         [deploy.yml:13](.github/workflows/deploy.yml:13)\n\nStacks: `web`";
+    // The hover is the same on the declared name, on its value `new` and in the workflow.
     for cursor in ["\"RE$0ALM", "n$0ew", "vars.Re$0alm"] {
         assert_eq!(
-            hover(&at(cursor)).unwrap().to_lowercase(),
+            hover(&with_cursor(cursor)).unwrap().to_lowercase(),
             expected.to_lowercase()
         );
     }
     for (cursor, part) in [
+        // The variable of `test é`, which isn't cached. Its value, a backtick, needs escaping.
         ("\"re$0alm", "Declared: `` ` ``  \nOn GitHub: unknown."),
+        // An environment in the workflow, and a key in the settings file.
         ("Li$0ve", "Environment `Live`  \nOn GitHub: 2 variables"),
         ("na$0me", "The environment's name,"),
     ] {
-        assert!(hover(&at(cursor)).unwrap().contains(part), "{cursor}");
+        assert!(
+            hover(&with_cursor(cursor)).unwrap().contains(part),
+            "{cursor}"
+        );
     }
-    assert_eq!(hover(&at("vars.N$0EW")), None);
+    // `NEW` is neither declared nor on GitHub.
+    assert_eq!(hover(&with_cursor("vars.N$0EW")), None);
 }
 
 #[test]
 fn definitions_and_references_follow_the_environment_of_the_job() {
-    // Each target is written as its file's extension, its line and its text.
+    // A target is `EXTENSION:LINE TEXT`, where `hcl` is the settings file and `yml` the workflow.
     for (cursor, definitions, references) in [
         ("vars.Re$0alm", "hcl:2 REALM", "yml:7 Realm,yml:13 REALM"),
+        // Job `any` may run in either environment.
         (
             "['RE$0ALM",
             "hcl:2 REALM,hcl:3 realm",
@@ -85,9 +99,10 @@ fn definitions_and_references_follow_the_environment_of_the_job() {
         ("\"re$0alm", "hcl:3 realm", "yml:13 REALM"),
         ("vars.RE$0GION", "hcl:5 REGION", "yml:4 REGION"),
         ("Li$0ve", "hcl:2 live", "yml:3 Live"),
+        // A string isn't a reference.
         ("'vars.RE$0ALM", "", ""),
     ] {
-        let fixture = Fixture::windows(&at(cursor));
+        let fixture = Fixture::windows(&with_cursor(cursor));
         let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
         let describe = |targets: Vec<_>| {
             let lines = describe_targets(&snapshot, &targets);
@@ -106,52 +121,65 @@ fn definitions_and_references_follow_the_environment_of_the_job() {
 #[test]
 fn variable_and_environment_names_are_completed() {
     for (cursor, expected) in [
+        // A job sees the repository's variables, and those of the environments it may run in.
         ("vars.Re$0alm", "MANUAL,REALM,REGION"),
         ("vars.$0NEW", "DEBUG,MANUAL,REALM,REGION"),
+        // Plain shell code and an input don't refer to GitHub variables.
         ("é vars.$0", ""),
         ("inputs.vars.$0", ""),
+        // `preview` exists only on GitHub.
         ("Li$0ve", "live,test é,preview"),
+        // The settings file offers names from elsewhere, such as GitHub or the workflow.
         ("\"DE$0BUG", "MANUAL,NEW,REALM,REGION"),
         ("\"te$0st", "preview"),
     ] {
-        let names = completions(&at(cursor)).into_iter().map(|(name, _)| name);
+        let names = completions(&with_cursor(cursor))
+            .into_iter()
+            .map(|(name, _)| name);
         assert_eq!(Vec::from_iter(names).join(","), expected, "{cursor}");
     }
+    // Accepting the second environment, `test é`, adds quotes.
     assert_eq!(
-        completions(&at("Li$0ve"))[1].1,
+        completions(&with_cursor("Li$0ve"))[1].1,
         r#"    environment: "test é""#
     );
 }
 
 #[test]
 fn keys_and_values_are_completed_in_half_typed_settings_files() {
-    // Each text starts with the settings file's extension, followed by its content.
-    for (text, expected) in [
-        ("hcl\n$0", "environments,variables"),
-        ("hcl\nvariables {\n  $0", "prune,items"),
-        ("hcl\nvariables {\n  items = [{ na$0", "name,value"),
+    // Each case is a settings file that ends at the cursor, and the completions offered there.
+    for (extension, text, expected) in [
+        ("hcl", "$0", "environments,variables"),
+        ("hcl", "variables {\n  $0", "prune,items"),
+        ("hcl", "variables {\n  items = [{ na$0", "name,value"),
         (
-            "hcl\nenvironments = [{ name = 1 }, { reviewers = [{ $0",
+            "hcl",
+            "environments = [{ name = 1 }, { reviewers = [{ $0",
             "user,team",
         ),
         (
-            "hcl\nenvironments = [{ deployment_branch_policy = $0",
+            "hcl",
+            "environments = [{ deployment_branch_policy = $0",
             "protected",
         ),
-        ("hcl\nenvironments = [$0", ""),
-        ("yml\nvariables:\n  $0", "prune,items"),
-        ("yml\nvariables:\n  prune: $0", "true,false"),
+        // A list item has no keys until its brace is opened.
+        ("hcl", "environments = [$0", ""),
+        ("yml", "variables:\n  $0", "prune,items"),
+        ("yml", "variables:\n  prune: $0", "true,false"),
         (
-            "yml\nenvironments:\n- variables:\n  - name: A\n    va$0",
+            "yml",
+            "environments:\n- variables:\n  - name: A\n    va$0",
             "value",
         ),
         (
-            "yml\nenvironments:\n  items:\n    - deployment_branch_policy: { $0",
+            "yml",
+            "environments:\n  items:\n    - deployment_branch_policy: { $0",
             "branches,tags",
         ),
-        ("yml\nlabels:\n  - $0", ""),
+        // `labels` isn't one of our settings.
+        ("yml", "labels:\n  - $0", ""),
     ] {
-        let found = completions(&format!("#- .github/settings.{text}")).into_iter();
+        let found = completions(&format!("#- .github/settings.{extension}\n{text}")).into_iter();
         assert_eq!(
             Vec::from_iter(found.map(|(name, _)| name)).join(","),
             expected,
@@ -162,6 +190,7 @@ fn keys_and_values_are_completed_in_half_typed_settings_files() {
 
 #[test]
 fn truncating_a_file_or_deleting_a_character_never_causes_a_panic() {
+    // Add a second repository whose settings are in YAML, with an anchor and multi-byte characters.
     let yaml =
         "variables: &é\n- {name: A, value: 'é'}\n- name: a\n  value: |\n    é\nenvironments: *é\n";
     let fixture = Fixture::new(&formatdoc! {"
@@ -176,6 +205,7 @@ fn truncating_a_file_or_deleting_a_character_never_causes_a_panic() {
     for path in fixture.snapshot().github().paths() {
         let text = std::fs::read_to_string(path).unwrap();
         for (cursor, letter) in text.char_indices() {
+            // Either cut the file off at the cursor, or delete just the character there.
             for rest in ["", &text[cursor + letter.len_utf8()..]] {
                 workspace.open_document(path, Source::new(&[&text[..cursor], rest].concat()));
                 let (snapshot, _) = analyzer.update(&mut workspace);

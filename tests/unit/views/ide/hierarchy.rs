@@ -1,5 +1,8 @@
 //! Tests for the call hierarchy, which we use to show dependencies between stacks: a stack "calls"
 //! the stacks whose objects its data sources read.
+//!
+//! In a fixture, `#- PATH` starts a file, and each line of a state file is a resource instance with
+//! its ARN.
 
 use std::path::Path;
 
@@ -9,6 +12,8 @@ use gantrycd_support::fixture::{Fixture, TWO_STACKS, describe_targets};
 use gantrycd_views::ide::{RelatedStack, owner_stacks, reader_stacks, stacks_at};
 use indoc::{formatdoc, indoc};
 
+/// Stack `web` reads two roles from stack `account`, and a VPC from `network/only`, which is a
+/// state file without configuration.
 const WORKSPACE: &str = indoc! {r#"
     #- account/terraform.tfstate
     aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
@@ -31,39 +36,48 @@ const WORKSPACE: &str = indoc! {r#"
     locals {}
 "#};
 
-/// Formats each related stack as `STACK TARGET: DATA SOURCES`. The data sources are quoted from
-/// `path`, or from the target's file if that is `None`.
-fn describe(snapshot: &Snapshot, path: Option<&Path>, readings: &[RelatedStack]) -> Vec<String> {
-    let one = |related: &RelatedStack| {
-        let other = related;
-        let location = describe_targets(snapshot, std::slice::from_ref(&other.target)).remove(0);
-        let path = path.unwrap_or(&other.target.location.path);
+/// Formats each related stack as `STACK at TARGET, via CALL SITES`. The target is the
+/// `PATH:LINE HEADER` that the editor opens, and the call sites are the headers of data sources.
+///
+/// The call sites are quoted from `caller_file`, or from the target's file if that is `None`.
+fn describe(
+    snapshot: &Snapshot,
+    caller_file: Option<&Path>,
+    stacks: &[RelatedStack],
+) -> Vec<String> {
+    let describe_one = |related: &RelatedStack| {
+        let target = describe_targets(snapshot, std::slice::from_ref(&related.target)).remove(0);
+        let path = caller_file.unwrap_or(&related.target.location.path);
         let text = |span: &Span| {
             let source = snapshot.source(path).unwrap();
             source.slice(*span).to_owned()
         };
-        let spans: Vec<_> = related.data_sources.iter().map(text).collect();
-        let stack = other.stack.name();
-        format!("{stack} {location}: {}", spans.join(", "))
+        let call_sites: Vec<_> = related.data_sources.iter().map(text).collect();
+        let stack = related.stack.name();
+        format!("{stack} at {target}, via {}", call_sites.join(" and "))
     };
-    readings.iter().map(one).collect()
+    stacks.iter().map(describe_one).collect()
 }
 
 #[test]
 fn block_header_in_a_shared_module_resolves_to_every_calling_stack() {
+    // In `TWO_STACKS`, stacks `a` and `b` both call the module in `m`.
     let text = formatdoc! {r#"
         {TWO_STACKS}#- m/main.tf
         resource "aws_sqs_queue" "q" {{}}
     "#};
     let fixture = Fixture::new(&text);
     let (snapshot, path) = (fixture.snapshot(), fixture.path("m/main.tf"));
-    let (stacks, target) = stacks_at(&snapshot, &path, "res".len() as u32).unwrap();
+    let in_header = "res".len() as u32;
+    let (stacks, target) = stacks_at(&snapshot, &path, in_header).unwrap();
     let names = stacks.iter().map(|stack| stack.name());
     assert_eq!(names.collect::<Vec<_>>(), ["a", "b"]);
     let header = r#"m/main.tf:1 resource "aws_sqs_queue" "q""#;
     assert_eq!(describe_targets(&snapshot, &[target]), [header]);
+    // Later requests identify a stack by name, so the name must lead back to the same stack.
     assert_eq!(snapshot.stack_id("b"), Some(stacks[1]));
     assert_eq!(snapshot.stack_id("c"), None);
+    // The block's body doesn't start a hierarchy.
     let body = snapshot.source(&path).unwrap().text().find('{').unwrap();
     assert_eq!(stacks_at(&snapshot, &path, body as u32), None);
 }
@@ -78,14 +92,14 @@ fn incoming_calls_list_the_reading_stacks_grouped_by_file() {
     };
     assert_eq!(
         readers("account"),
-        [
-            "web web/data.tf:1 data \"aws_iam_role\" \"s\": data \"aws_iam_role\" \"s\", \
-          data \"aws_iam_role\" \"r\""
-        ]
+        [concat!(
+            r#"web at web/data.tf:1 data "aws_iam_role" "s", "#,
+            r#"via data "aws_iam_role" "s" and data "aws_iam_role" "r""#,
+        )]
     );
     assert_eq!(
         readers("network/only"),
-        [r#"web web/main.tf:1 data "aws_vpc" "v": data "aws_vpc" "v""#]
+        [r#"web at web/main.tf:1 data "aws_vpc" "v", via data "aws_vpc" "v""#]
     );
     assert_eq!(readers("web"), [""; 0]);
 }
@@ -96,17 +110,22 @@ fn outgoing_calls_list_the_stacks_that_are_read_from() {
     let snapshot = fixture.snapshot();
     let web = snapshot.stack_id("web").unwrap();
     let path = fixture.path("web/data.tf");
+    // LSP requires all call sites to be in one file, here `data.tf`. For data sources in other
+    // files, a fallback span is shown instead, for which we pass the file's first word.
     let fallback = Span::new(0, "data".len());
     let owners = owner_stacks(&snapshot, web, &path, fallback);
     assert_eq!(
         describe(&snapshot, Some(&path), &owners),
         [
-            "account account/main.tf:1 resource \"aws_iam_role\" \"r\": \
-             data \"aws_iam_role\" \"s\", data \"aws_iam_role\" \"r\"",
-            // This data source is in another file, so the fallback span is used instead.
-            "network/only network/only.tfstate: data",
+            concat!(
+                r#"account at account/main.tf:1 resource "aws_iam_role" "r", "#,
+                r#"via data "aws_iam_role" "s" and data "aws_iam_role" "r""#,
+            ),
+            // The VPC's data source is in `main.tf`, so this shows the fallback.
+            "network/only at network/only.tfstate, via data",
         ]
     );
+    // `account` has no data sources.
     let account = snapshot.stack_id("account").unwrap();
     assert_eq!(
         owner_stacks(&snapshot, account, &path, Span::empty_at(0)),

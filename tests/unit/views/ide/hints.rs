@@ -1,4 +1,9 @@
-//! Tests for the inlay hints that show an abbreviated identity after each block's header.
+//! Tests for the inlay hints that show an abbreviated identity after each block's header. An
+//! identity is an object's ID, usually its ARN, plus an optional realm.
+//!
+//! In a fixture, `#- PATH` starts a file, and each line of a state file is a resource instance.
+//! There, `arn=` sets its ARN, and `id=` and `realm=` set the gantrycd tags that override the ID
+//! and name the realm.
 
 use gantrycd_base::text::Span;
 use gantrycd_support::fixture::Fixture;
@@ -52,29 +57,36 @@ fn hints_in(span: impl Fn(&str) -> Span) -> Vec<String> {
     let (snapshot, path) = (fixture.snapshot(), fixture.path("a/main.tf"));
     let source = snapshot.source(&path).unwrap();
     let hints = hints(&snapshot, &path, span(source.text()));
-    let one = |hint: &Hint| {
+    let describe = |hint: &Hint| {
         let rest = &source.text()[hint.offset as usize..];
         assert!(rest.starts_with(" {"), "{rest}");
         let line = source.position(hint.offset, Default::default()).line + 1;
         format!("{line}: {} | {}", hint.label, hint.tooltip)
     };
-    hints.iter().map(one).collect()
+    hints.iter().map(describe).collect()
 }
 
 #[test]
 fn each_block_shows_its_abbreviated_identity_with_details_in_the_tooltip() {
+    // Each string is the start of a formatted hint.
     let expected = [
+        // The role's realm tag is only in the state, so the next apply removes it.
         "1: iam:…:role/r in realm live | arn:aws:iam::111122223333:role/r in realm live\n\
          After the next apply: arn:aws:iam::111122223333:role/r",
+        // Instances with different identities are counted.
         "2: 2 identities | arn:aws:s3:::x\narn:aws:s3:::y",
+        // Both queues have the ID tag `mine`, but again only in the state.
         "5: mine | mine\nAfter the next apply: no identity: it has no ARN in the state",
         "8: reads iam:…:role/x | reads arn:aws:iam::111122223333:role/x",
+        // These two topics gain a realm and an opt-out in the next apply.
         "9: sns:…:m | arn:aws:sns:eu-west-1:111122223333:m\n\
          After the next apply: arn:aws:sns:eu-west-1:111122223333:m in realm live",
         "12: sns:…:o | arn:aws:sns:eu-west-1:111122223333:o\n\
          After the next apply: no identity: the `gantrycd:resource-identity` tag opts this \
          resource out",
+        // A long ID is elided in the middle.
         "15: acm:…:certificate/06298432-e80…22-3bcc23aa9504-and-more | arn:aws:acm",
+        // This topic is about to be imported. The remaining blocks have no identity, so no hint.
         "16: sns:…:new after the next apply | \
          After the next apply: arn:aws:sns:eu-west-1:111122223333:new",
     ];
@@ -87,15 +99,14 @@ fn each_block_shows_its_abbreviated_identity_with_details_in_the_tooltip() {
 
 #[test]
 fn hints_are_limited_to_the_requested_range() {
-    let one = hints_in(|text| {
-        let at = text.find("data").unwrap();
-        Span::new(
-            at,
-            text.find(r#"resource "aws_sns_topic" "moved""#).unwrap(),
-        )
+    // Request only the line of the data source.
+    let hints = hints_in(|text| {
+        let start = text.find("data").unwrap();
+        let next_block = text.find(r#"resource "aws_sns_topic" "moved""#).unwrap();
+        Span::new(start, next_block)
     });
-    assert_eq!(one.len(), 1);
-    assert!(one[0].starts_with("8: reads"));
+    assert_eq!(hints.len(), 1);
+    assert!(hints[0].starts_with("8: reads"));
 }
 
 #[test]
@@ -114,7 +125,7 @@ fn tooltip_lists_ten_identities_and_counts_the_rest() {
     let hints = hints(
         &fixture.snapshot(),
         &fixture.path("a/main.tf"),
-        Span::new(0, 99),
+        Span::new(0, text.len()),
     );
     assert_eq!(hints[0].label, "12 identities");
     let tooltip = &hints[0].tooltip;

@@ -1,5 +1,9 @@
-//! Tests for the hovers that show a resource's identity and the other stacks that manage or read
-//! its object.
+//! Tests for the hovers that show a resource's identity (its ID plus an optional realm) and the
+//! other stacks that manage or read its object.
+//!
+//! In a fixture, `#- PATH` starts a file and `$0` marks the cursor. Each line of a state file is a
+//! resource instance: `arn=` sets its ARN, `id=` and `realm=` set gantrycd's tags, `all-realm=` is
+//! a realm inherited from `default_tags`, and `untaggable` omits the tag attributes.
 
 mod names;
 mod untaggable;
@@ -7,6 +11,8 @@ mod untaggable;
 use gantrycd_support::fixture::hover;
 use indoc::{formatdoc, indoc};
 
+/// Stack `account` sets the realm `live` through `default_tags`, which hasn't been applied to its
+/// buckets yet. Stack `web` reads its certificate, and also manages its bucket `x`.
 const WORKSPACE: &str = indoc! {r#"
     #- account/terraform.tfstate
     aws_acm_certificate.c arn=arn:aws:acm:eu-west-1:111122223333:certificate/1 all-realm=live
@@ -97,10 +103,11 @@ fn resource_with_several_instances_lists_each_one() {
 
 #[test]
 fn hover_explains_why_a_resource_has_no_identity() {
-    let published = hover_at("resource \"aws_iam_policy");
+    // The policy's ARN belongs to AWS itself, so no stack can own it.
+    let aws_managed = hover_at("resource \"aws_iam_policy");
     assert!(
-        published.starts_with("No identity  \nNot checked for duplicates, because the ARN "),
-        "{published}"
+        aws_managed.starts_with("No identity  \nNot checked for duplicates, because the ARN "),
+        "{aws_managed}"
     );
     assert_eq!(
         hover_at(r#"resource "aws_sqs_queue" "new""#),
@@ -123,6 +130,7 @@ fn hover_explains_realm_tags_ignore_comments_and_default_tags() {
         "This comment opts `aws_sqs_queue.new` out of having an identity, so gantrycd ignores it \
          when looking for duplicates and dependencies. It has no instances in any known state."
     );
+    // The provider's header, its `default_tags` block and the tag's value share one hover.
     let realm = "Sets realm `live` for every resource that uses this provider and supports tags  \n\
                  Used in stack `account`";
     assert_eq!(hover_at(r#"provider "aws""#), realm);
@@ -131,29 +139,42 @@ fn hover_explains_realm_tags_ignore_comments_and_default_tags() {
 }
 
 #[test]
-fn no_hover_without_an_identity_rule() {
+fn unsupported_providers_and_unrelated_code_have_no_hover() {
     assert_eq!(hover_at("resource \"oracle"), "");
     assert_eq!(hover_at("locals {}"), "");
     assert_eq!(hover_at("toset"), "");
 }
 
-/// Returns the hover in a workspace where stack `net` manages a load balancer that `web` may read.
-///
-/// `owner` holds extra state attributes for the load balancer, such as `realm=live`. The array
-/// holds the code of `net`, the code of `web` and the state of `web`, where an empty string omits
-/// the file. `LB` stands for the ARN, in both the inputs and the result.
-fn hover_of_reader(owner: &str, [net, web, row]: [&str; 3]) -> String {
+/// A workspace where stack `net` manages two load balancers, `web` and `other`, and stack `web` may
+/// read one. `LB` stands for the first one's ARN, and an empty string omits a file.
+#[derive(Default)]
+struct LoadBalancers<'a> {
+    /// The gantrycd tags of `aws_lb.web` in the state of `net`, such as `realm=live`.
+    owner_tags: &'a str,
+    net_code: &'a str,
+    web_code: &'a str,
+    web_state: &'a str,
+}
+
+/// Returns the hover at the `$0` cursor, with the ARN abbreviated to `LB` again.
+fn hover_in(workspace: LoadBalancers) -> String {
+    let LoadBalancers {
+        owner_tags,
+        net_code,
+        web_code,
+        web_state,
+    } = workspace;
     let arn = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:loadbalancer/app/web/1";
     let file = |name: &str, text: &str| match text {
         "" => String::new(),
         text => format!("#- {name}\n{text}\n"),
     };
-    let rows = format!("aws_lb.web arn=LB {owner}\naws_lb.other arn=LB-other");
+    let net_state = format!("aws_lb.web arn=LB {owner_tags}\naws_lb.other arn=LB-other");
     let files = [
-        file("net/main.tf", net),
-        file("net/terraform.tfstate", &rows),
-        file("web/main.tf", web),
-        file("web/terraform.tfstate", row),
+        file("net/main.tf", net_code),
+        file("net/terraform.tfstate", &net_state),
+        file("web/main.tf", web_code),
+        file("web/terraform.tfstate", web_state),
         file(
             "web/backend.tf",
             indoc! {r#"
@@ -166,27 +187,42 @@ fn hover_of_reader(owner: &str, [net, web, row]: [&str; 3]) -> String {
     hover(&text).unwrap_or_default().replace(arn, "LB")
 }
 
-const OWNERS: &str = indoc! {r#"
+const NET_CODE: &str = indoc! {r#"
     resource "aws_lb" "web" {}
     resource "aws_lb" "other" {}"#};
 
 #[test]
 fn data_source_hover_predicts_the_owner_after_the_next_apply() {
+    // The data source is new, so it isn't in any state yet.
     let data = "$0data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
     assert_eq!(
-        hover_of_reader("", [OWNERS, data, ""]),
+        hover_in(LoadBalancers {
+            net_code: NET_CODE,
+            web_code: data,
+            ..Default::default()
+        }),
         "Reads `LB`  \n\
          Will be owned by [`aws_lb.web` in stack `net`](net/main.tf:1) after the next apply"
     );
+    // It has no realm, so it doesn't match a load balancer that has one.
     assert_eq!(
-        hover_of_reader("realm=live", ["", data, ""]),
+        hover_in(LoadBalancers {
+            owner_tags: "realm=live",
+            web_code: data,
+            ..Default::default()
+        }),
         "Reads `LB`  \n\
          No stack in this workspace is known to manage it  \n\
          Same ID in a different realm: `aws_lb.web` in stack `net` manages it in realm live"
     );
+    // It has been applied, but its code now points at the other load balancer.
     let edited = data.replace("LB", "LB-other");
     assert_eq!(
-        hover_of_reader("", ["", &edited, "data.aws_lb.web arn=LB"]),
+        hover_in(LoadBalancers {
+            web_code: &edited,
+            web_state: "data.aws_lb.web arn=LB",
+            ..Default::default()
+        }),
         "Reads `LB`  \n\
          After the next apply: reads `LB-other`  \n\
          Owned by `aws_lb.web` in stack `net` until the next apply  \n\
@@ -196,10 +232,16 @@ fn data_source_hover_predicts_the_owner_after_the_next_apply() {
 
 #[test]
 fn hover_names_a_resource_with_the_same_id_in_another_realm() {
-    let owner_lines = |owner: &str, row: &str| {
+    // Returns the data source's hover without its first line, which only shows the ARN.
+    let owner_lines = |owner_tags: &str, reader_tags: &str| {
         let data = r#"$0data "aws_lb" "web" {}"#;
-        let row = format!("data.aws_lb.web arn=LB {row}");
-        let found = hover_of_reader(owner, ["", data, &row]);
+        let web_state = format!("data.aws_lb.web arn=LB {reader_tags}");
+        let found = hover_in(LoadBalancers {
+            owner_tags,
+            web_code: data,
+            web_state: &web_state,
+            ..Default::default()
+        });
         let lines: Vec<_> = found.split("  \n").skip(1).collect();
         lines.join("; ")
     };
@@ -219,6 +261,7 @@ fn hover_names_a_resource_with_the_same_id_in_another_realm() {
         in_other_realm("without a realm")
     );
     assert_eq!(owner_lines("realm=a", ""), in_other_realm("in realm a"));
+    // `id=null` opts the load balancer out, so it isn't mentioned at all.
     assert_eq!(
         owner_lines("id=null", ""),
         "No stack in this workspace is known to manage it"
@@ -232,7 +275,11 @@ fn resource_hover_shows_readers_that_the_next_apply_adds() {
           arn = "LB"
         }"#};
     assert_eq!(
-        hover_of_reader("", [&format!("$0{OWNERS}"), data, ""]),
+        hover_in(LoadBalancers {
+            net_code: &format!("$0{NET_CODE}"),
+            web_code: data,
+            ..Default::default()
+        }),
         "Identity `LB`  \n\
          Will be read by [`data.aws_lb.web` in stack `web`](web/main.tf:1) after the next apply"
     );
@@ -240,6 +287,7 @@ fn resource_hover_shows_readers_that_the_next_apply_adds() {
 
 #[test]
 fn instance_list_shows_changes_and_duplicates_under_the_affected_instance() {
+    // Both stacks have both buckets in their state, but `count = 1` drops the second from `a`.
     let state = "aws_s3_bucket.b[0] arn=arn:aws:s3:::x\naws_s3_bucket.b[1] arn=arn:aws:s3:::y\n";
     let block = indoc! {r#"
         resource "aws_s3_bucket" $0"b" {
@@ -252,7 +300,7 @@ fn instance_list_shows_changes_and_duplicates_under_the_affected_instance() {
         {state}#- b/terraform.tfstate
         {state}"};
     assert_eq!(
-        gantrycd_support::fixture::hover(&text).unwrap(),
+        hover(&text).unwrap(),
         "- `aws_s3_bucket.b[0]`: Identity `arn:aws:s3:::x`  \n  Also managed by \
          `aws_s3_bucket.b[0]` in stack `b`\n\
          - `aws_s3_bucket.b[1]`: Identity `arn:aws:s3:::y`  \n  The next apply removes it from the \
@@ -261,7 +309,7 @@ fn instance_list_shows_changes_and_duplicates_under_the_affected_instance() {
 }
 
 #[test]
-fn an_id_in_a_local_is_allowed_on_a_resource_but_not_in_default_tags() {
+fn hover_on_an_id_tag_says_that_it_is_not_allowed_in_default_tags() {
     let text = indoc! {r#"
         #- main.tf
         locals {
@@ -274,6 +322,7 @@ fn an_id_in_a_local_is_allowed_on_a_resource_but_not_in_default_tags() {
     "#};
     let describe =
         |defaults, own| hover(&text.replace("DEFAULTS", defaults).replace("OWN", own)).unwrap();
+    // The same local is used first as the queue's own tags, and then as the default tags.
     assert!(describe("{}", "local.tags").starts_with("Sets the ID `mine`"));
     assert!(describe("local.tags", "{}").starts_with("The ID `mine` isn't allowed here"));
 }

@@ -1,5 +1,10 @@
 //! Tests for the code lenses that show which other stacks read, own or also manage a block's
 //! object.
+//!
+//! In a fixture, `#- PATH` starts a file, and each line of a state file is a resource instance.
+//! There, `arn=` sets its ARN, and `id=` and `realm=` set gantrycd's tags. Instances are the same
+//! object if their realms are equal and so are their IDs. The ID is the ARN unless the tag
+//! overrides it.
 
 use gantrycd_base::text::Span;
 use gantrycd_support::fixture::{Fixture, TWO_STACKS, describe_targets};
@@ -13,7 +18,7 @@ fn lenses_of(text: &str, file: &str) -> Vec<String> {
     let fixture = Fixture::new(text);
     let (snapshot, path) = (fixture.snapshot(), fixture.path(file));
     let source = snapshot.source(&path).unwrap();
-    let one = |(span, relation): (Span, RowRelation)| {
+    let describe = |(span, relation): (Span, RowRelation)| {
         let lens = lens(&snapshot, &path, span.start, relation).unwrap();
         assert_eq!((lens.span, lens.relation), (span, relation));
         let line = source.position(span.start, Default::default()).line + 1;
@@ -25,12 +30,13 @@ fn lenses_of(text: &str, file: &str) -> Vec<String> {
         format!("{line}: {} -> {}", lens.title, locations.join(" "))
     };
     let spans = lens_spans(&snapshot, &path);
-    spans.into_iter().map(one).collect()
+    spans.into_iter().map(describe).collect()
 }
 
 const ROLE: &str = "arn:aws:iam::111122223333:role/r";
 
-/// Returns a fixture in which stack `own` manages [`ROLE`] and a queue, followed by `others`.
+/// Returns a fixture in which stack `own` manages [`ROLE`] and a queue, followed by `others`. Tests
+/// replace the empty `locals` block to add code on line 2.
 fn workspace(others: &str) -> String {
     formatdoc! {r#"
         #- own/main.tf
@@ -68,6 +74,7 @@ fn resource_lens_names_one_reading_stack_or_counts_several() {
         ["1: read by a -> a/main.tf:1"]
     );
     let text = workspace(&[reader("a"), reader("b")].concat());
+    // Give both readers an unrelated data source in their state, which must not be counted.
     let text = text.replace(
         "data.aws",
         "data.aws_iam_role.s arn=arn:aws:s3:::x\ndata.aws",
@@ -78,6 +85,7 @@ fn resource_lens_names_one_reading_stack_or_counts_several() {
 
 #[test]
 fn stack_with_two_data_sources_is_counted_once() {
+    // Add a second data source for the role to the code and state of `a`.
     let more = "data \"aws_iam_role\" \"s\" {}\n#- a/terraform.tfstate\n";
     let text = workspace(&reader("a")).replace("#- a/terraform.tfstate\n", more);
     let text = format!("{text}data.aws_iam_role.s arn={ROLE}\n");
@@ -101,18 +109,21 @@ fn duplicate_lens_names_one_other_stack_or_counts_several() {
 #[test]
 fn lens_says_if_the_next_apply_resolves_or_creates_a_duplicate() {
     let text = workspace(&duplicate("a"));
-    let out = r#"{ tags = { "gantrycd:resource-identity" = "other" } }"#;
-    let ended = text.replacen("{}", out, 1);
+    let retagged = r#"{ tags = { "gantrycd:resource-identity" = "other" } }"#;
+    // Changing the role's ID to `other` separates it from the role in `a/only`.
+    let resolved = text.replacen("{}", retagged, 1);
     let expected = ["1: until the next apply: also managed by a/only -> a/only.tfstate"];
-    assert_eq!(lenses_of(&ended, "own/main.tf"), expected);
-    let begun = text.replace(&format!("mine arn={ROLE}"), "mine id=other");
-    let begun = begun.replacen("{}", out, 1);
+    assert_eq!(lenses_of(&resolved, "own/main.tf"), expected);
+    // The same change creates a duplicate if `a/only` already uses that ID.
+    let created = text.replace(&format!("mine arn={ROLE}"), "mine id=other");
+    let created = created.replacen("{}", retagged, 1);
     let expected = ["1: after the next apply: also managed by a/only -> a/only.tfstate"];
-    assert_eq!(lenses_of(&begun, "own/main.tf"), expected);
+    assert_eq!(lenses_of(&created, "own/main.tf"), expected);
 }
 
 #[test]
 fn lens_says_if_a_dependency_only_exists_after_the_next_apply() {
+    // Stack `c` has state, but its data source isn't in it yet.
     let reader = formatdoc! {r#"
         #- c/main.tf
         data "aws_iam_role" "new" {{
@@ -130,6 +141,7 @@ fn lens_says_if_a_dependency_only_exists_after_the_next_apply() {
 
 #[test]
 fn duplicate_within_one_stack_counts_resources_instead_of_stacks() {
+    // Add a second resource, `aws_iam_role.s`, for the same role.
     let text = workspace("").replace(
         "aws_sqs_queue.q",
         &format!("aws_iam_role.s arn={ROLE}\naws_sqs_queue.q"),
@@ -140,6 +152,7 @@ fn duplicate_within_one_stack_counts_resources_instead_of_stacks() {
         "2: also managed by 1 resource -> own/main.tf:1",
     ];
     assert_eq!(lenses_of(&text, "own/main.tf"), expected);
+    // Two instances of one block share an ID.
     let text = indoc! {r#"
         #- own/main.tf
         resource "aws_iam_role" "r" {
@@ -156,6 +169,7 @@ fn duplicate_within_one_stack_counts_resources_instead_of_stacks() {
 
 #[test]
 fn lens_in_a_shared_module_counts_the_stacks_that_manage_the_same_object() {
+    // In `TWO_STACKS`, stacks `a` and `b` both call the module in `m`.
     let text = formatdoc! {r#"
         {TWO_STACKS}#- m/main.tf
         resource "aws_iam_role" "r" {{}}
@@ -166,6 +180,7 @@ fn lens_in_a_shared_module_counts_the_stacks_that_manage_the_same_object() {
     "#};
     let expected = ["1: managed by 2 stacks -> m/main.tf:1"];
     assert_eq!(lenses_of(&text, "m/main.tf"), expected);
+    // Once an unrelated stack manages the role too, the lens lists only that stack.
     let expected = ["1: also managed by c/only -> c/only.tfstate"];
     assert_eq!(
         lenses_of(&[&*text, &duplicate("c")].concat(), "m/main.tf"),
@@ -181,6 +196,7 @@ fn data_source_lens_names_or_counts_the_owning_stacks() {
     let text = workspace(&[reader("a"), duplicate("b")].concat());
     let expected = ["1: owned by 2 stacks -> b/only.tfstate own/main.tf:1"];
     assert_eq!(lenses_of(&text, "a/main.tf"), expected);
+    // A shared module reads a different bucket in each stack, but both have the same owner.
     let text = formatdoc! {r#"
         {TWO_STACKS}#- m/main.tf
         data "aws_s3_bucket" "b" {{}}
@@ -197,7 +213,7 @@ fn data_source_lens_names_or_counts_the_owning_stacks() {
 }
 
 #[test]
-fn no_lens_is_shown_for_opt_outs_other_realms_or_reads_within_a_stack() {
+fn no_lens_is_shown_without_a_dependency_between_stacks() {
     let ignore = "# gantrycd:resource-identity: ignore=true\n";
     for (what, text) in [
         (
@@ -223,6 +239,7 @@ fn no_lens_is_shown_for_opt_outs_other_realms_or_reads_within_a_stack() {
         ),
     ] {
         for file in ["own/main.tf", "a/main.tf"] {
+            // The last case has no stack `a`.
             let is_there = text.contains(&format!("#- {file}"));
             let lenses = is_there.then(|| lenses_of(&text, file));
             assert_eq!(lenses.unwrap_or_default(), [""; 0], "{what}: {file}");
@@ -234,6 +251,8 @@ fn no_lens_is_shown_for_opt_outs_other_realms_or_reads_within_a_stack() {
 fn lens_does_not_resolve_for_another_offset_or_relation() {
     let fixture = Fixture::new(&workspace(&reader("a")));
     let (snapshot, path) = (fixture.snapshot(), fixture.path("own/main.tf"));
+    // The role's header starts at offset 0. It has a reader, but no duplicate (`Claimant`), and
+    // only data sources have an owner.
     assert!(lens(&snapshot, &path, 0, RowRelation::Reader).is_some());
     assert!(lens(&snapshot, &path, 1, RowRelation::Reader).is_none());
     assert!(lens(&snapshot, &path, 0, RowRelation::Claimant).is_none());

@@ -1,5 +1,9 @@
 //! Tests that hovers, code lenses, references and the sidebar tree show when a resource refers to
 //! another stack's object by name, even without state.
+//!
+//! In a fixture, `#- PATH` starts a file. A name is only unique within an AWS account, so the
+//! reference is certain if both stacks use the same account, and merely possible if one account is
+//! unknown.
 
 use gantrycd_support::fixture;
 use gantrycd_support::fixture::Fixture;
@@ -32,7 +36,12 @@ const STACKS: &str = indoc! {r#"
     }
 "#};
 
-const SAME_ACCOUNT: &str = "\"111122223333\"";
+const SAME_ACCOUNT: &str = r#""111122223333""#;
+const OTHER_ACCOUNT: &str = r#""444455556666""#;
+const UNKNOWN_ACCOUNT: &str = "";
+
+const PARAMETER_GROUP: &str = r#"resource "aws_db_parameter_group""#;
+const DATABASE: &str = r#"resource "aws_db_instance""#;
 
 /// Returns [`STACKS`] with this account for `b`, and the cursor before the first occurrence of
 /// `at`.
@@ -43,22 +52,24 @@ fn with_cursor(account: &str, at: &str) -> String {
 }
 
 #[test]
-fn hover_shows_a_reference_by_name_on_both_sides_with_its_certainty() {
+fn hovers_on_both_resources_show_that_one_uses_the_other_by_name() {
+    // Matches backticks and the Markdown around a link's label.
     let markup = regex::Regex::new(r"[`\[]|\]\([^)]*\)").unwrap();
+    // Each case is the account of `b`, the block to hover over and a fragment of the hover.
     for (account, at, expected) in [
         (
             SAME_ACCOUNT,
-            "resource \"aws_db_p",
+            PARAMETER_GROUP,
             "Used by aws_db_instance.shop in stack b (by name, through its parameter_group_name)",
         ),
         (
             SAME_ACCOUNT,
-            "resource \"aws_db_i",
+            DATABASE,
             "Uses aws_db_parameter_group.tuned in stack a (by name, through parameter_group_name",
         ),
         (
-            "",
-            "resource \"aws_db_p",
+            UNKNOWN_ACCOUNT,
+            PARAMETER_GROUP,
             "May be used by aws_db_instance.shop in stack b (through its",
         ),
     ] {
@@ -72,10 +83,10 @@ fn hover_shows_a_reference_by_name_on_both_sides_with_its_certainty() {
 fn lens_and_references_lead_to_the_consumer_unless_its_account_differs() {
     for (account, title) in [
         (SAME_ACCOUNT, Some("used by b")),
-        ("", Some("may be used by b")),
-        ("\"444455556666\"", None),
+        (UNKNOWN_ACCOUNT, Some("may be used by b")),
+        (OTHER_ACCOUNT, None),
     ] {
-        let fixture = Fixture::new(&with_cursor(account, "resource \"aws_db_p"));
+        let fixture = Fixture::new(&with_cursor(account, PARAMETER_GROUP));
         let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
         let lens = gantrycd_views::ide::lens(&snapshot, &path, offset, RowRelation::User);
         assert_eq!(lens.as_ref().map(|it| &*it.title), title);
@@ -95,6 +106,7 @@ fn lens_and_references_lead_to_the_consumer_unless_its_account_differs() {
 #[test]
 fn tree_lists_the_stacks_that_use_a_resource_by_name() {
     let snapshot = Fixture::new(&STACKS.replace("ACCOUNT", SAME_ACCOUNT)).snapshot();
+    // Expand stack `a`, and keep descending into the last child until there is a leaf.
     let (mut node, mut lines) = (Some(TreeNode::Stack("a".into())), Vec::new());
     while let Some(parent) = node {
         let line = children(&snapshot, &[], Some(&parent)).pop().unwrap();

@@ -1,11 +1,17 @@
 //! Tests for the document links that lead from a hard-coded ARN to the resource that manages the
 //! object.
+//!
+//! In a fixture, `#- PATH` starts a file, and each line of a state file is a resource instance.
+//! There, `arn=` sets its ARN, `id=` sets a tag that replaces the ARN as its ID, and `realm=` sets
+//! a tag that tells apart objects with equal IDs.
 
 use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::links;
 use gantrycd_views::internals::link_at;
 use indoc::{formatdoc, indoc};
 
+/// Stack `account` manages a role, a topic and a rule. Stacks `one` and `two` have queues with the
+/// same ARN in different realms, and nobody manages the bucket that `two` reads.
 const OWNERS: &str = indoc! {r#"
     #- account/terraform.tfstate
     aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
@@ -91,6 +97,7 @@ fn arn_in_a_json_file_links_to_its_owner() {
 fn only_a_whole_arn_is_linked() {
     let none = [""; 0];
     for text in [
+        // In a string, any adjacent text makes it a different value.
         formatdoc! {r#"
             locals {{
               a = "{ROLE}/more"
@@ -111,11 +118,13 @@ fn only_a_whole_arn_is_linked() {
             locals {{
               a = "my{ROLE}"
             }}"#},
+        // The account is interpolated.
         indoc! {r#"
             locals {
               a = "arn:aws:iam::${var.account}:role/r"
             }"#}
         .to_owned(),
+        // In a comment, the role's ARN is only part of a longer word, or the ARN is incomplete.
         format!("# {ROLE}-2"),
         format!("# {ROLE}:*"),
         format!("# x:{ROLE}"),
@@ -129,7 +138,8 @@ fn only_a_whole_arn_is_linked() {
 }
 
 #[test]
-fn no_link_when_several_realms_match() {
+fn ambiguous_or_unmanaged_arn_is_not_linked() {
+    // The ARN alone doesn't say which realm's queue is meant.
     assert_eq!(
         linked_arns("# arn:aws:sqs:eu-west-1:000000000000:q"),
         [""; 0]
@@ -157,6 +167,7 @@ fn arn_does_not_link_to_the_block_that_contains_it() {
     let fixture = Fixture::new(&text);
     let (snapshot, path) = (fixture.snapshot(), fixture.path("web/main.tf"));
     let links = links(&snapshot, &path);
+    // The ARN occurs twice, but only the one in `locals` is linked, not the role's own tag.
     let [link] = &links[..] else {
         panic!("{links:#?}");
     };
@@ -181,12 +192,14 @@ fn arn_links_to_a_resource_that_is_about_to_be_imported() {
         # arn:aws:iam::111122223333:role/new"#};
     let links = links_in(import);
     let to = r#"web/main.tf:1 resource "aws_iam_role" "new""#;
+    // Both the import's `id` and the comment are linked.
     assert_eq!(links.len(), 2);
     assert!(links.iter().all(|link| link.1 == to), "{links:#?}");
 }
 
 #[test]
 fn the_tooltip_names_ten_owners_and_counts_the_rest() {
+    // Returns the tooltip of the link in `web` when this many stacks manage the object.
     let tooltip = |stacks: usize| {
         let mut text = String::from(indoc! {r#"
             #- m/main.tf
@@ -216,7 +229,7 @@ fn the_tooltip_names_ten_owners_and_counts_the_rest() {
 }
 
 #[test]
-fn a_cursor_finds_the_link_that_it_touches() {
+fn link_is_found_with_the_cursor_at_either_end_of_the_arn() {
     let text = format!("{OWNERS}#- web/main.tf\n# {ROLE} and {ROLE}\n");
     let fixture = Fixture::new(&text);
     let (snapshot, path) = (fixture.snapshot(), fixture.path("web/main.tf"));

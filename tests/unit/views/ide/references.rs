@@ -1,10 +1,16 @@
 //! Tests for "find references" on a resource or data source, which lists the blocks in other stacks
 //! that read or manage the same object.
+//!
+//! In a fixture, `#- PATH` starts a file, and each line of a state file is a resource instance with
+//! its ARN. `realm=` sets a tag that makes it a different object from one with the same ARN in
+//! another realm.
 
 use gantrycd_support::fixture::{Fixture, describe_targets};
 use gantrycd_views::ide::references;
 use indoc::indoc;
 
+/// Stack `web` reads the role that `account` manages. The two state files in `old` have no
+/// configuration: one also manages bucket `x`, and the other reads bucket `y`.
 const WORKSPACE: &str = indoc! {r#"
     #- account/terraform.tfstate
     aws_iam_role.r arn=arn:aws:iam::111122223333:role/r
@@ -38,17 +44,18 @@ const WORKSPACE: &str = indoc! {r#"
 "#};
 
 /// Returns the references, as `PATH:LINE HEADER`, with the cursor before the first occurrence of
-/// `at`. `declaration` is LSP's `includeDeclaration`.
+/// `at`. The declaration is the resource that manages the object.
 #[track_caller]
-fn references_at(at: &str, declaration: bool) -> Vec<String> {
+fn references_at(at: &str, include_declaration: bool) -> Vec<String> {
     let text = WORKSPACE.replacen(at, &format!("$0{at}"), 1);
     assert_ne!(text, WORKSPACE, "{at} is not there");
     let fixture = Fixture::new(&text);
     let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
-    let references = references(&snapshot, &path, offset, declaration);
+    let references = references(&snapshot, &path, offset, include_declaration);
     describe_targets(&snapshot, &references)
 }
 
+/// The data sources that read the role. `two` is listed once despite having two instances.
 const READERS: [&str; 2] = [
     r#"web/main.tf:1 data "aws_iam_role" "one""#,
     r#"web/main.tf:2 data "aws_iam_role" "two""#,
@@ -93,9 +100,12 @@ fn references_cover_the_duplicates_and_readers_of_every_instance() {
 #[test]
 fn no_references_without_a_dependency_or_duplicate() {
     for text in [
+        // No other stack reads or manages the queue.
         r#"resource "aws_sqs_queue""#,
+        // One data source is in another realm, and the other has an ignore comment.
         r#"data "aws_iam_role" "other""#,
         r#"data "aws_iam_role" "out""#,
+        // The cursor is in a block's body instead of its header.
         "for_each",
         "{}\nresource \"aws_s3",
     ] {

@@ -1,10 +1,12 @@
 //! Tests for navigating from a `terraform_remote_state` data source to the stack and the outputs
-//! that it reads. `$0` marks the cursor.
+//! that it reads. In a fixture, `#- PATH` starts a file, and `$0` marks the cursor.
 
 use gantrycd_support::fixture::{Fixture, describe_targets, hover};
 use gantrycd_views::ide;
 use indoc::{formatdoc, indoc};
 
+/// Stack `web` reads the state of `a` and `b` through three data sources. Its `main.tf` comes last,
+/// so that tests can append code to it.
 const WORKSPACE: &str = indoc! {r#"
     #- a/main.tf
     terraform {
@@ -47,13 +49,17 @@ fn definitions(text: &str) -> Vec<String> {
 #[test]
 fn remote_output_reference_leads_to_the_output_block() {
     let (a, b) = (r#"a/main.tf:4 output "id""#, r#"b/main.tf:4 output "id""#);
+    // Each reference follows `data.terraform_remote_state.`.
     for (reference, expected) in [
         ("one.outputs.i$0d", &[a][..]),
         (r#"o$0ne.outputs["id"].name"#, &[a]),
         (r#"each["b"].outputs.i$0d"#, &[b]),
+        // The key is unknown, so it may be either stack.
         ("each[var.key].outputs.i$0d", &[a, b]),
+        // The count is unknown, but any instance reads `b`.
         ("optional[0].outputs.i$0d", &[b]),
         ("optional[*].outputs.i$0d", &[b]),
+        // There is no such stack, output or data source, or the attribute isn't an output.
         (r#"each["elsewhere"].outputs.i$0d"#, &[]),
         ("one.outputs.miss$0ing", &[]),
         ("one.config.i$0d", &[]),
@@ -82,6 +88,7 @@ fn remote_state_block_shows_and_leads_to_the_stack_that_it_reads() {
         hover(&text).unwrap(),
         "Reads the state of [stack `a`](a/main.tf:2)"
     );
+    // Only `each["a"]` has been applied, so the lenses mark the other reads as upcoming.
     let state = indoc! {r#"
         #- web/terraform.tfstate
         data.terraform_remote_state.each["a"]
@@ -93,14 +100,13 @@ fn remote_state_block_shows_and_leads_to_the_stack_that_it_reads() {
     assert_eq!(
         lenses.map(|lens| lens.title).collect::<Vec<_>>(),
         [
+            // The lenses of the blocks `one` and `each`.
             "after the next apply: reads the state of a",
             "reads the state of a; after the next apply: reads the state of b"
         ]
     );
-    // Stack `a`, the first, is read by two data sources in `web`, the third.
-    let readers = ide::reader_stacks(&snapshot, snapshot.stacks.plan_at(0).id);
-    assert_eq!(
-        (readers[0].stack, readers[0].data_sources.len()),
-        (snapshot.stacks.plan_at(2).id, 2)
-    );
+    // The call hierarchy shows that two data sources in `web` read stack `a`.
+    let [a, web] = ["a", "web"].map(|name| snapshot.stack_id(name).unwrap());
+    let readers = ide::reader_stacks(&snapshot, a);
+    assert_eq!((readers[0].stack, readers[0].data_sources.len()), (web, 2));
 }

@@ -1,10 +1,14 @@
 //! Tests for completion and hover in the `scopes` setting of `gantrycd.hcl`, which says which
 //! account or project each provider configuration uses. `$0` marks the cursor.
+//!
+//! A key names a provider, as in `aws` or `aws.ALIAS`. Its value is either the real ID or a label
+//! such as `prod`, which stands for the same account wherever it is used.
 
 use gantrycd_support::fixture::{completions, hover};
 use indoc::indoc;
 
-/// A stack, followed by the start of `gantrycd.hcl`, to which each test appends its content.
+/// A stack, followed by the start of `gantrycd.hcl`, to which each test appends its content. A `#-
+/// PATH` line starts a file.
 const STACK: &str = indoc! {r#"
     #- a/main.tf
     provider "aws" {
@@ -17,10 +21,12 @@ const STACK: &str = indoc! {r#"
 
 #[test]
 fn provider_keys_and_known_scopes_are_completed() {
+    // Returns what the cursor's line becomes after accepting each completion.
     let lines = |text: &str| {
         let completions = completions(&format!("{STACK}{text}\n")).into_iter();
         Vec::from_iter(completions.map(|(_, line)| line))
     };
+    // The keys are the supported providers, plus the alias that stack `a` declares.
     assert_eq!(
         lines(indoc! {r#"
             stack "a" {
@@ -30,6 +36,7 @@ fn provider_keys_and_known_scopes_are_completed() {
             }"#}),
         ["aws", "\"aws.dns\"", "azurerm", "google"]
     );
+    // The values are the account from the provider block, and the label that is already in use.
     assert_eq!(
         lines(indoc! {r#"
             scopes = {
@@ -41,16 +48,18 @@ fn provider_keys_and_known_scopes_are_completed() {
 }
 
 #[test]
-fn a_hover_explains_keys_ids_and_labels() {
+fn hover_explains_the_keys_and_values_of_the_scopes_setting() {
     for (entry, expected) in [
         (
             r#""aws.d$0ns" = "x""#,
             "account used by provider `aws` with the alias `dns`",
         ),
+        // `prod` isn't an account ID, so it is a label.
         (
             r#"aws = "pr$0od""#,
             "share the same account.\n\nUsed by 1 stack: `a`",
         ),
+        // This value has the form of a project ID, so it isn't treated as a label.
         (r#"google = "shop-pr$0od""#, "The project ID."),
     ] {
         let text = hover(&format!("{STACK}scopes = {{ {entry} }}\n")).unwrap();

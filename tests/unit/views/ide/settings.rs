@@ -1,6 +1,9 @@
-//! Tests for completion and hover in `gantrycd.hcl`. `$0` marks the cursor.
+//! Tests for completion and hover in our settings file, `gantrycd.hcl`.
+//!
+//! In a fixture, `#- PATH` starts a file, and `$0` marks the cursor. The `checks` section has a key
+//! for each check's code, and the tests use the `syntax` check as their example.
 
-use gantrycd_checks::ALL;
+use gantrycd_checks::ALL as ALL_CHECKS;
 use gantrycd_support::fixture::{completions, hover, hover_with};
 use indoc::indoc;
 use serde_json::json;
@@ -16,18 +19,18 @@ const STACKS: &str = indoc! {r#"
 
 /// The names that are offered at the cursor.
 #[track_caller]
-fn names(text: &str) -> Vec<String> {
+fn offered_names(text: &str) -> Vec<String> {
     let completions = completions(&format!("{STACKS}{text}"));
     completions.into_iter().map(|(name, _)| name).collect()
 }
 
 /// The line at the cursor after the user accepts the completion `name`.
 #[track_caller]
-fn chosen(text: &str, name: &str) -> String {
+fn line_after_accepting(text: &str, name: &str) -> String {
     let completions = completions(&format!("{STACKS}{text}"));
     let mut chosen = completions.iter().filter(|entry| entry.0 == name);
     let (_, line) = chosen.next().unwrap_or_else(|| panic!("{completions:#?}"));
-    assert!(chosen.next().is_none(), "twice");
+    assert!(chosen.next().is_none(), "{name} is offered twice");
     line.clone()
 }
 
@@ -53,21 +56,23 @@ fn top_level_offers_the_sections_that_are_not_set_yet() {
         "\n$0\n",
         "che$0",
         "# a comment\n$0",
+        // `stack` can be repeated, and the name under the cursor doesn't count as set.
         "stack \"live/a\" {}\n$0",
         "checks$0 {\n}\n",
     ] {
-        assert_eq!(names(text), SECTIONS, "{text}");
+        assert_eq!(offered_names(text), SECTIONS, "{text}");
     }
     assert_eq!(
-        names(indoc! {"
+        offered_names(indoc! {"
             checks {
             }
             $0"}),
         SECTIONS[1..],
         "`checks` is already set"
     );
+    // `variables` would be the fifth section, but is already set.
     assert_eq!(
-        names("variables = {}\n$0")[4..],
+        offered_names("variables = {}\n$0")[4..],
         [
             "environment",
             "scopes",
@@ -77,13 +82,13 @@ fn top_level_offers_the_sections_that_are_not_set_yet() {
             "index"
         ]
     );
-    assert_eq!(chosen("che$0", "checks"), "checks");
-    assert_eq!(chosen("  st$0at {", "states"), "  states {");
+    assert_eq!(line_after_accepting("che$0", "checks"), "checks");
+    assert_eq!(line_after_accepting("  st$0at {", "states"), "  states {");
 }
 
 #[test]
 fn section_offers_the_keys_that_are_not_set_yet() {
-    let codes: Vec<_> = ALL.iter().map(|it| it.code).collect();
+    let codes: Vec<_> = ALL_CHECKS.iter().map(|it| it.code).collect();
     for text in [
         indoc! {"
             checks {
@@ -96,6 +101,7 @@ fn section_offers_the_keys_that_are_not_set_yet() {
             }
         "},
         "checks { $0 }\n",
+        // The block isn't closed yet.
         "checks {\n  $0",
         indoc! {"
             checks {
@@ -106,9 +112,9 @@ fn section_offers_the_keys_that_are_not_set_yet() {
             }
         "},
     ] {
-        assert_eq!(names(text), codes, "{text}");
+        assert_eq!(offered_names(text), codes, "{text}");
     }
-    let others = names(indoc! {r#"
+    let others = offered_names(indoc! {r#"
         checks {
           syntax = "off"
           $0
@@ -116,7 +122,7 @@ fn section_offers_the_keys_that_are_not_set_yet() {
     "#});
     assert_eq!(others.len(), codes.len() - 1);
     assert!(!others.contains(&"syntax".to_owned()));
-    let of_states = [
+    let states_keys = [
         "tool",
         "parallelism",
         "timeout_seconds",
@@ -125,15 +131,15 @@ fn section_offers_the_keys_that_are_not_set_yet() {
         "external",
     ];
     assert_eq!(
-        names(indoc! {"
+        offered_names(indoc! {"
             states {
               $0
             }
         "}),
-        of_states
+        states_keys
     );
     assert_eq!(
-        names(indoc! {r#"
+        offered_names(indoc! {r#"
             states {
               external "x" {
                 $0
@@ -143,7 +149,7 @@ fn section_offers_the_keys_that_are_not_set_yet() {
         ["path"]
     );
     assert_eq!(
-        names(indoc! {r#"
+        offered_names(indoc! {r#"
             stack "live/a" {
               $0
             }
@@ -161,7 +167,7 @@ fn section_offers_the_keys_that_are_not_set_yet() {
         ]
     );
     assert_eq!(
-        names(indoc! {r#"
+        offered_names(indoc! {r#"
             stack "live/a" {
               tool = "tofu"
               $0
@@ -179,7 +185,7 @@ fn section_offers_the_keys_that_are_not_set_yet() {
         ]
     );
     assert_eq!(
-        chosen(
+        line_after_accepting(
             indoc! {r#"
                 checks {
                   syn$0 = "off"
@@ -194,7 +200,7 @@ fn section_offers_the_keys_that_are_not_set_yet() {
 #[test]
 fn check_in_object_form_offers_severity_and_exclude() {
     assert_eq!(
-        names(indoc! {"
+        offered_names(indoc! {"
             checks {
               syntax = { $0 }
             }
@@ -202,7 +208,7 @@ fn check_in_object_form_offers_severity_and_exclude() {
         ["severity", "exclude"]
     );
     assert_eq!(
-        names(indoc! {"
+        offered_names(indoc! {"
             checks {
               syntax = {
                 sev$0
@@ -212,7 +218,7 @@ fn check_in_object_form_offers_severity_and_exclude() {
         ["severity", "exclude"]
     );
     assert_eq!(
-        names(indoc! {r#"
+        offered_names(indoc! {r#"
             checks {
               syntax = { severity = "off", $0 }
             }
@@ -220,7 +226,7 @@ fn check_in_object_form_offers_severity_and_exclude() {
         ["exclude"]
     );
     assert_eq!(
-        chosen(
+        line_after_accepting(
             indoc! {r#"
                 checks {
                   syntax = { "s$0" = "off" }
@@ -234,6 +240,7 @@ fn check_in_object_form_offers_severity_and_exclude() {
 
 #[test]
 fn values_are_completed_with_any_missing_quotes() {
+    // Each case has the cursor on a severity, and the line that results from accepting `hint`.
     for (text, line) in [
         (
             indoc! {"
@@ -316,11 +323,11 @@ fn values_are_completed_with_any_missing_quotes() {
             r#"  syntax = "hint" # é😀"#,
         ),
     ] {
-        assert_eq!(names(text), SEVERITIES, "{text}");
-        assert_eq!(chosen(text, "hint"), line, "{text}");
+        assert_eq!(offered_names(text), SEVERITIES, "{text}");
+        assert_eq!(line_after_accepting(text, "hint"), line, "{text}");
     }
     assert_eq!(
-        names(indoc! {r#"
+        offered_names(indoc! {r#"
             stack "live/a" {
               tool = "$0"
             }
@@ -328,7 +335,7 @@ fn values_are_completed_with_any_missing_quotes() {
         ["tofu", "terraform"]
     );
     assert_eq!(
-        names(indoc! {"
+        offered_names(indoc! {"
             index {
               hidden = $0
             }
@@ -339,6 +346,7 @@ fn values_are_completed_with_any_missing_quotes() {
 
 #[test]
 fn stack_label_offers_the_names_of_unconfigured_stacks() {
+    // Each case has the cursor on a label, and the line that results from accepting `live/b`.
     for (text, line) in [
         ("stack \"$0\" {\n}\n", r#"stack "live/b" {"#),
         ("stack $0", r#"stack "live/b""#),
@@ -347,15 +355,20 @@ fn stack_label_offers_the_names_of_unconfigured_stacks() {
         ("stack \"$0 {\n}\n", r#"stack "live/b" {"#),
         ("stack \"live/a$0\" {}\n", r#"stack "live/b" {}"#),
     ] {
-        assert_eq!(names(text), ["live/a", "live/b"], "{text}");
-        assert_eq!(chosen(text, "live/b"), line, "{text}");
+        assert_eq!(offered_names(text), ["live/a", "live/b"], "{text}");
+        assert_eq!(line_after_accepting(text, "live/b"), line, "{text}");
     }
-    assert_eq!(names("stack \"live/a\" {}\nstack \"$0\" {}\n"), ["live/b"]);
+    // `live/a` already has a block.
+    assert_eq!(
+        offered_names("stack \"live/a\" {}\nstack \"$0\" {}\n"),
+        ["live/b"]
+    );
 }
 
 #[test]
-fn nothing_is_offered_for_free_form_values_unknown_keys_or_comments() {
+fn nothing_is_offered_where_the_settings_have_no_fixed_choices() {
     for text in [
+        // Numbers, names, paths and globs are free-form.
         indoc! {"
             states {
               max_age_days = $0
@@ -386,6 +399,7 @@ fn nothing_is_offered_for_free_form_values_unknown_keys_or_comments() {
               syntax = { exclude = ["$0"] }
             }
         "#},
+        // The cursor is before or after the value, or the `=` is missing.
         indoc! {r#"
             checks {
               syntax = $0"off"
@@ -401,6 +415,7 @@ fn nothing_is_offered_for_free_form_values_unknown_keys_or_comments() {
               syntax $0
             }
         "},
+        // The key or section doesn't exist.
         indoc! {"
             checks {
               nothing = $0
@@ -411,11 +426,14 @@ fn nothing_is_offered_for_free_form_values_unknown_keys_or_comments() {
               $0
             }
         "},
+        // Variable names and values are free-form.
         "variables = { $0 }\n",
         "variables = { a = $0 }\n",
         "variables = $0\n",
+        // `checks` takes no label.
         "checks $0\n",
         "checks \"$0\" {}\n",
+        // The cursor is in a comment.
         indoc! {"
             checks {
               # $0
@@ -427,9 +445,10 @@ fn nothing_is_offered_for_free_form_values_unknown_keys_or_comments() {
             }
         "#},
         "/* $0 */",
+        // A new section can't start on the same line.
         "checks {}$0\n",
     ] {
-        assert_eq!(names(text), [""; 0], "{text}");
+        assert_eq!(offered_names(text), [""; 0], "{text}");
     }
 }
 
@@ -453,13 +472,13 @@ fn settings_are_not_offered_in_other_files() {
 
 #[test]
 fn hover_explains_keys_and_values() {
-    let about = |text: &str| hover(&format!("{STACKS}{text}")).unwrap_or_default();
+    let hover_text = |text: &str| hover(&format!("{STACKS}{text}")).unwrap_or_default();
     assert_eq!(
-        about("che$0cks {\n}\n"),
+        hover_text("che$0cks {\n}\n"),
         "Changes the severity of individual checks, or excludes files from them."
     );
     assert_eq!(
-        about(indoc! {r#"
+        hover_text(indoc! {r#"
             checks {
               syntax = "$0off"
             }
@@ -467,7 +486,7 @@ fn hover_explains_keys_and_values() {
         "Turns the check off."
     );
     assert!(
-        about(indoc! {"
+        hover_text(indoc! {"
             checks {
               syntax = { $0exclude = [] }
             }
@@ -475,7 +494,7 @@ fn hover_explains_keys_and_values() {
         .starts_with("Files in which to hide")
     );
     assert!(
-        about(indoc! {r#"
+        hover_text(indoc! {r#"
             checks {
               syntax = { severity = "error$0" }
             }
@@ -483,7 +502,7 @@ fn hover_explains_keys_and_values() {
         .starts_with("Shown as an error")
     );
     assert!(
-        about(indoc! {r#"
+        hover_text(indoc! {r#"
             stack "live/a" {
               tool$0 = "tofu"
             }
@@ -491,7 +510,7 @@ fn hover_explains_keys_and_values() {
         .starts_with("Whether to fetch this stack's state")
     );
     assert_eq!(
-        about(indoc! {r#"
+        hover_text(indoc! {r#"
             stack "live/a" {
               tool = "t$0ofu"
             }
@@ -499,6 +518,8 @@ fn hover_explains_keys_and_values() {
         "OpenTofu."
     );
     for text in [
+        // There is no hover on unknown keys and values, or on free-form values, comments and
+        // blanks.
         "no$0thing {}\n",
         indoc! {"
             checks {
@@ -519,24 +540,24 @@ fn hover_explains_keys_and_values() {
         "# checks$0\n",
         "$0\n",
     ] {
-        assert_eq!(about(text), "", "{text}");
+        assert_eq!(hover_text(text), "", "{text}");
     }
 }
 
 #[test]
 fn hover_on_a_check_code_shows_its_severity_and_where_it_is_set() {
-    const OWN: &str = indoc! {"
+    const DEFAULT_SEVERITY: &str = indoc! {"
         #- gantrycd.hcl
         checks {
           syn$0tax = null
         }
     "};
-    let own = hover(OWN).unwrap();
+    let own = hover(DEFAULT_SEVERITY).unwrap();
     assert!(
         own.starts_with("Default severity `warning` (`hint` in editors)\n\n"),
         "{own}"
     );
-    const FILE: &str = indoc! {r#"
+    const SET_IN_FILE: &str = indoc! {r#"
         #- gantrycd.hcl
         checks {
           syn$0tax = {
@@ -545,7 +566,7 @@ fn hover_on_a_check_code_shows_its_severity_and_where_it_is_set() {
           }
         }
     "#};
-    let file = hover(FILE).unwrap();
+    let file = hover(SET_IN_FILE).unwrap();
     assert!(
         file.starts_with(
             "Severity `error`, set [here](gantrycd.hcl:3)  \n\
@@ -553,8 +574,9 @@ fn hover_on_a_check_code_shows_its_severity_and_where_it_is_set() {
         ),
         "{file}"
     );
-    let editor = json!({ "checks": { "syntax": { "severity": "off" } } });
-    let editor = hover_with(&editor, FILE).unwrap();
+    // The editor's severity takes precedence, but the file's `exclude` still applies.
+    let editor_settings = json!({ "checks": { "syntax": { "severity": "off" } } });
+    let editor = hover_with(&editor_settings, SET_IN_FILE).unwrap();
     assert!(
         editor.starts_with(
             "Severity `off`, set in your editor settings  \n\
@@ -565,7 +587,7 @@ fn hover_on_a_check_code_shows_its_severity_and_where_it_is_set() {
 }
 
 #[test]
-fn hover_explains_a_realm_in_variables() {
+fn hover_on_a_variable_value_says_that_it_sets_the_realm_tag() {
     let text = indoc! {r#"
         #- main.tf
         variable "r" {}

@@ -1,5 +1,9 @@
 //! Tests for the workspace symbol search, which finds resources by ID, address or realm, and stacks
 //! by name.
+//!
+//! In a fixture, `#- PATH` starts a file, and each line of a state file is a resource instance. Its
+//! ID is the ARN from `arn=`, unless `id=` overrides it with a tag. `realm=` sets the tag that
+//! tells apart objects with equal IDs.
 
 mod search;
 
@@ -8,6 +12,8 @@ use gantrycd_views::ide::symbols;
 use gantrycd_views::ide::{FoundSymbol, NavigationTarget};
 use indoc::indoc;
 
+/// Stack `live/account` manages a role that `live/web` reads, and its topic's realm `later` hasn't
+/// been applied yet. Stack `old/only` is a state file without configuration.
 const WORKSPACE: &str = indoc! {r#"
     #- live/account/main.tf
     terraform {
@@ -35,20 +41,22 @@ const WORKSPACE: &str = indoc! {r#"
     data.aws_vpc.nobodys arn=arn:aws:ec2:eu-west-1:111122223333:vpc/v
 "#};
 
-/// Formats each result as `NAME | CONTAINER | PATH:LINE`, best match first.
+/// Formats each result as `NAME | CONTAINER | PATH:LINE`, best match first. A resource's container
+/// is its stack and ID, and a stack has none, shown as `-`.
 fn found_symbols(query: &str) -> Vec<String> {
     let fixture = Fixture::new(WORKSPACE);
     let snapshot = fixture.snapshot();
-    let symbols = symbols(&snapshot, query, &|| false);
+    let is_cancelled = || false;
+    let symbols = symbols(&snapshot, query, &is_cancelled);
     assert!(symbols.is_sorted_by_key(|it| it.rank), "{symbols:#?}");
-    let one = |symbol: &FoundSymbol| {
+    let describe = |symbol: &FoundSymbol| {
         let target = NavigationTarget::new(&snapshot, symbol.location.clone());
         let location = describe_targets(&snapshot, &[target]).remove(0);
         let location = location.split(' ').next().unwrap();
         let container = symbol.container.as_deref().unwrap_or("-");
         format!("{} | {container} | {location}", symbol.name)
     };
-    symbols.iter().map(one).collect()
+    symbols.iter().map(describe).collect()
 }
 
 /// The names of the found symbols, in order.
@@ -87,13 +95,15 @@ fn partial_id_finds_the_resource() {
 
 #[test]
 fn better_matches_are_listed_first() {
-    // A whole address ranks highest, then a prefix, the start of a word, and any other substring.
+    // All three contain a word that starts with the query, so shorter names come first.
     assert_eq!(
         names("deploy"),
         ["aws_iam_role.deploy", "data.aws_iam_role.deploy", BUCKET,]
     );
+    // A whole address or a prefix beats a match in the middle of a name.
     assert_eq!(names("aws_iam_role.deploy")[0], "aws_iam_role.deploy");
     assert_eq!(names("aws_s")[0], "aws_sns_topic.alerts");
+    // Among prefixes, too, the shorter name wins.
     assert_eq!(names("live")[..2], ["live/web", "live/account"]);
 }
 
@@ -111,6 +121,7 @@ fn address_prefixed_with_its_stack_finds_the_resource() {
         ["data.aws_iam_role.deploy", BUCKET],
         "everything in the stack"
     );
+    // The stack must be given in whole path segments, and the address from its start.
     for query in [
         "count/aws_iam",
         "web/aws_iam",
@@ -148,25 +159,28 @@ fn resource_without_configuration_is_located_at_its_state_file() {
 
 #[test]
 fn short_query_matches_only_prefixes() {
+    // Queries under three characters are short. Three addresses start with `aws_`.
     assert_eq!(names("aw").len(), 3);
+    // These are found by their ARNs.
     let arns = [BUCKET, "aws_sns_topic.alerts", "aws_iam_role.deploy"];
-    assert_eq!(names("ar"), arns, "the shortest first");
+    assert_eq!(names("ar"), arns, "the shortest ARN comes first");
+    // `oy` is only the end of `deploy`, and no name contains a NUL byte.
     assert_eq!(names("oy"), [""; 0]);
     assert_eq!(names("a\0"), [""; 0]);
 }
 
 #[test]
-fn an_edit_updates_the_search() {
+fn search_reflects_an_unsaved_edit_to_a_realm() {
     let fixture = Fixture::new(WORKSPACE);
     let mut workspace = fixture.workspace();
-    let find = |workspace: &mut gantrycd_inputs::project::Workspace, query: &str| {
+    let count_matches = |workspace: &mut gantrycd_inputs::project::Workspace, query: &str| {
         symbols(&gantrycd_analysis::analyze(workspace), query, &|| false).len()
     };
-    assert_eq!(find(&mut workspace, "sooner"), 0);
+    assert_eq!(count_matches(&mut workspace, "sooner"), 0);
     let path = fixture.path("live/account/main.tf");
     let text = std::fs::read_to_string(&path).unwrap();
     let text = text.replace("later", "sooner");
     workspace.open_document(&path, gantrycd_base::text::Source::new(&text));
-    assert_eq!(find(&mut workspace, "sooner"), 1);
-    assert_eq!(find(&mut workspace, "later"), 0);
+    assert_eq!(count_matches(&mut workspace, "sooner"), 1);
+    assert_eq!(count_matches(&mut workspace, "later"), 0);
 }

@@ -1,4 +1,11 @@
 //! Tests for the editor's sidebar tree, which is rendered as text for comparison.
+//!
+//! Each line is `KIND LABEL: DESCRIPTION`, where the kind selects the icon. A `Gap` is a reason why
+//! resources couldn't be compared, `Claims` lists the resources that have an identity, `Others`
+//! lists the rest, and an `EndingDuplicate` is one that the next apply resolves.
+//!
+//! In a fixture, `#- PATH` starts a file, and each line of a state file is a resource instance,
+//! with its ARN and realm tag.
 
 use std::fmt::Write as _;
 
@@ -7,6 +14,8 @@ use gantrycd_support::fixture::Fixture;
 use gantrycd_views::ide::tree::{PAGE_SIZE, TreeLine, TreeNode};
 use indoc::indoc;
 
+/// Stacks `base` and `shop` manage the same bucket, and `shop` reads the VPC of `base`. Stack `new`
+/// has no state, and `aws_thing` is a type whose ID we can't determine.
 const WORKSPACE: &str = indoc! {r#"
     #- live/base/main.tf
     resource "aws_vpc" "main" {}
@@ -30,15 +39,19 @@ const WORKSPACE: &str = indoc! {r#"
     resource "aws_s3_bucket" "n" {}
 "#};
 
-/// Renders `depth` levels of the tree below `node`, or from the top if that is `None`. Each line is
-/// `KIND LABEL: DESCRIPTION`.
-fn drawn(snapshot: &Snapshot, node: Option<&TreeNode>, depth: usize) -> String {
+/// Returns the children of a node, for a workspace without findings.
+fn children(snapshot: &Snapshot, node: Option<&TreeNode>) -> Vec<TreeLine> {
+    gantrycd_views::ide::tree::children(snapshot, &[], node)
+}
+
+/// Renders `depth` levels of the tree below `node`, or from the top if that is `None`.
+fn render(snapshot: &Snapshot, node: Option<&TreeNode>, depth: usize) -> String {
     let mut out = String::new();
-    draw(snapshot, node, depth, 0, &mut out);
+    render_into(snapshot, node, depth, 0, &mut out);
     out
 }
 
-fn draw(
+fn render_into(
     snapshot: &Snapshot,
     node: Option<&TreeNode>,
     depth: usize,
@@ -54,7 +67,7 @@ fn draw(
         } = &item;
         writeln!(out, "{:indent$}{kind:?} {label}: {description}", "").unwrap();
         if depth > 1 && item.node.is_some() {
-            draw(snapshot, item.node.as_ref(), depth - 1, indent + 2, out);
+            render_into(snapshot, item.node.as_ref(), depth - 1, indent + 2, out);
         }
     }
 }
@@ -67,7 +80,7 @@ fn stack(name: &str) -> TreeNode {
 fn top_level_lists_coverage_then_duplicates_then_stacks() {
     let snapshot = Fixture::new(WORKSPACE).snapshot();
     assert_eq!(
-        drawn(&snapshot, None, 3),
+        render(&snapshot, None, 3),
         "Gaps Compared: 3 of 5 resources
   Gap At least 1 resource needs state to be compared, and there is no state for 1 stack (`live/new`): if a stack is already deployed, import its state with `gantrycd-ls import-state`: 
   Gap 1 resource has an ID that gantrycd-ls can't determine (aws_thing): 
@@ -94,7 +107,7 @@ Stacks Stacks: 3
 fn stack_lists_its_duplicates_resources_and_readers() {
     let snapshot = Fixture::new(WORKSPACE).snapshot();
     assert_eq!(
-        drawn(&snapshot, Some(&stack("live/base")), 3),
+        render(&snapshot, Some(&stack("live/base")), 3),
         "Duplicates Duplicates: 1
   Duplicate aws_s3_bucket: logs (arn:aws:s3:::logs in realm live)
     DuplicateResource aws_s3_bucket.logs: live/base
@@ -110,7 +123,7 @@ ReadBy Read by: 1 stack
 "
     );
     assert_eq!(
-        drawn(
+        render(
             &snapshot,
             Some(&TreeNode::ReadsFrom("live/shop".to_owned())),
             2
@@ -126,8 +139,9 @@ ReadsFrom live/base: 1 data source
 fn resource_item_has_the_location_of_its_block_and_a_tooltip() {
     let fixture = Fixture::new(WORKSPACE);
     let snapshot = fixture.snapshot();
-    let below = children(&snapshot, Some(&TreeNode::Claims("live/base".to_owned())));
-    let location = below[1].location.as_ref().unwrap();
+    let items = children(&snapshot, Some(&TreeNode::Claims("live/base".to_owned())));
+    let bucket = &items[1];
+    let location = bucket.location.as_ref().unwrap();
     assert_eq!(*location.path, *fixture.path("live/base/main.tf"));
     let text = snapshot.source(&location.path).unwrap().text();
     assert_eq!(
@@ -135,13 +149,14 @@ fn resource_item_has_the_location_of_its_block_and_a_tooltip() {
         r#"resource "aws_s3_bucket" "logs""#
     );
     assert_eq!(
-        below[1].tooltip,
+        bucket.tooltip,
         "`aws_s3_bucket.logs` in stack `live/base`\narn:aws:s3:::logs in realm live"
     );
 }
 
 #[test]
 fn items_show_how_the_next_apply_changes_an_identity() {
+    // The next apply gives the bucket and the queue an ID tag, forgets `gone` and imports `come`.
     let snapshot = Fixture::new(indoc! {r#"
         #- a/main.tf
         resource "aws_s3_bucket" "b" {
@@ -164,8 +179,8 @@ fn items_show_how_the_next_apply_changes_an_identity() {
         aws_sqs_queue.q
     "#})
     .snapshot();
-    let below = children(&snapshot, Some(&TreeNode::Claims("a".to_owned())));
-    let shown: Vec<_> = below
+    let items = children(&snapshot, Some(&TreeNode::Claims("a".to_owned())));
+    let shown: Vec<_> = items
         .iter()
         .map(|line| (&*line.label, &*line.description, &*line.tooltip))
         .collect();
@@ -197,7 +212,8 @@ fn items_show_how_the_next_apply_changes_an_identity() {
             ),
         ]
     );
-    let duplicates = drawn(&snapshot, Some(&TreeNode::Duplicates), 1);
+    // `b` and `gone` are the same bucket, but only until that apply.
+    let duplicates = render(&snapshot, Some(&TreeNode::Duplicates), 1);
     assert_eq!(
         duplicates,
         "EndingDuplicate aws_s3_bucket: b (until the next apply: arn:aws:s3:::b)\n"
@@ -205,7 +221,8 @@ fn items_show_how_the_next_apply_changes_an_identity() {
 }
 
 #[test]
-fn duplicate_resolved_by_destroying_the_object_is_not_marked_as_ending() {
+fn duplicate_is_not_shown_as_resolved_if_the_next_apply_destroys_the_object() {
+    // The bucket's block was deleted from `a`, so applying `a` would destroy the bucket of `b`.
     let fixture = Fixture::new(indoc! {"
         #- a/main.tf
         locals {}
@@ -215,13 +232,13 @@ fn duplicate_resolved_by_destroying_the_object_is_not_marked_as_ending() {
         aws_s3_bucket.b arn=arn:aws:s3:::b
     "});
     assert_eq!(
-        drawn(&fixture.snapshot(), Some(&TreeNode::Duplicates), 1),
+        render(&fixture.snapshot(), Some(&TreeNode::Duplicates), 1),
         "Duplicate aws_s3_bucket: b (arn:aws:s3:::b)\n"
     );
 }
 
 #[test]
-fn duplicate_resolved_safely_by_the_next_apply_is_marked_as_ending() {
+fn duplicate_is_shown_as_resolved_if_the_next_apply_changes_its_realm() {
     let fixture = Fixture::new(indoc! {r#"
         #- a/main.tf
         resource "aws_s3_bucket" "b" {
@@ -233,7 +250,7 @@ fn duplicate_resolved_safely_by_the_next_apply_is_marked_as_ending() {
         aws_s3_bucket.b arn=arn:aws:s3:::b
     "#});
     assert_eq!(
-        drawn(&fixture.snapshot(), Some(&TreeNode::Duplicates), 1),
+        render(&fixture.snapshot(), Some(&TreeNode::Duplicates), 1),
         "EndingDuplicate aws_s3_bucket: b (until the next apply: arn:aws:s3:::b)\n"
     );
 }
@@ -250,7 +267,7 @@ fn long_list_is_split_into_pages() {
     let snapshot = Fixture::new(&state).snapshot();
     let claims = TreeNode::Claims("a".to_owned());
     assert_eq!(
-        drawn(&snapshot, Some(&claims), 1),
+        render(&snapshot, Some(&claims), 1),
         "\
 Page 1 to 200: aws_sqs_queue.q[0] … aws_sqs_queue.q[199]
 Page 201 to 400: aws_sqs_queue.q[200] … aws_sqs_queue.q[399]
@@ -270,6 +287,7 @@ Page 401 to 401: aws_sqs_queue.q[400] … aws_sqs_queue.q[400]
     assert_eq!(labels(page(2 * PAGE_SIZE)), ["aws_sqs_queue.q[400]"]);
     assert_eq!(page(3 * PAGE_SIZE), []);
 
+    // A list that fits on one page isn't split.
     let state = format!("#- a/terraform.tfstate\n{}", queues(PAGE_SIZE));
     let snapshot = Fixture::new(&state).snapshot();
     assert_eq!(children(&snapshot, Some(&claims)).len(), PAGE_SIZE);
@@ -284,6 +302,7 @@ fn stacks(names: impl IntoIterator<Item = String>) -> Snapshot {
 
 #[test]
 fn many_stacks_are_grouped_by_directory() {
+    // Lists of more than 50 stacks are grouped. A group's description is its number of stacks.
     let names = (0..30).flat_map(|number| {
         [
             format!("live/eu/s{number:02}"),
@@ -292,7 +311,7 @@ fn many_stacks_are_grouped_by_directory() {
     });
     let snapshot = stacks(names.chain(["test/lonely".to_owned(), "all".to_owned()]));
     assert_eq!(
-        drawn(&snapshot, Some(&TreeNode::Stacks(String::new())), 1),
+        render(&snapshot, Some(&TreeNode::Stacks(String::new())), 1),
         "\
 Stack all: 1 resource
 Stacks live: 30
@@ -300,10 +319,10 @@ Stacks test: 31
 "
     );
     // A directory that all the stacks share, `eu`, is left out of their labels.
-    let live = drawn(&snapshot, Some(&TreeNode::Stacks("live/".to_owned())), 1);
+    let live = render(&snapshot, Some(&TreeNode::Stacks("live/".to_owned())), 1);
     assert_eq!(live.lines().count(), 30);
     assert!(live.starts_with("Stack s00: 1 resource\n"), "{live}");
-    let test = drawn(&snapshot, Some(&TreeNode::Stacks("test/".to_owned())), 1);
+    let test = render(&snapshot, Some(&TreeNode::Stacks("test/".to_owned())), 1);
     assert_eq!(test.lines().next(), Some("Stack lonely: 1 resource"));
     assert_eq!(test.lines().nth(1), Some("Stack us/s00: 1 resource"));
 }
@@ -312,13 +331,13 @@ Stacks test: 31
 fn directory_with_a_single_stack_is_collapsed_into_it() {
     let names = (0..60).map(|it| format!("stacks/s{it:02}/prod"));
     let snapshot = stacks(names);
-    let all = drawn(&snapshot, Some(&TreeNode::Stacks(String::new())), 1);
+    let all = render(&snapshot, Some(&TreeNode::Stacks(String::new())), 1);
     assert_eq!(all.lines().count(), 60);
     assert!(all.starts_with("Stack s00/prod: 1 resource\n"), "{all}");
 }
 
 #[test]
-fn a_node_that_is_gone_has_no_children() {
+fn expanding_a_node_that_no_longer_exists_returns_no_children() {
     let snapshot = Fixture::new(WORKSPACE).snapshot();
     let duplicate = |realm: Option<&str>| TreeNode::Duplicate {
         id: "arn:aws:s3:::logs".to_owned(),
@@ -329,6 +348,7 @@ fn a_node_that_is_gone_has_no_children() {
     for node in [
         stack("live/gone"),
         TreeNode::Stacks("gone/".to_owned()),
+        // The duplicate only exists in the realm `live`.
         duplicate(None),
         duplicate(Some("no realm")),
         TreeNode::Reads {
@@ -336,6 +356,7 @@ fn a_node_that_is_gone_has_no_children() {
             owner: "live/gone".to_owned(),
             from_reader: true,
         },
+        // Pages are never nested.
         TreeNode::Page(
             Box::new(TreeNode::Page(Box::new(TreeNode::Duplicates), 0)),
             0,
@@ -349,14 +370,14 @@ fn a_node_that_is_gone_has_no_children() {
 fn empty_groups_are_shown_with_a_count_of_zero() {
     let snapshot = stacks(["a".to_owned()]);
     assert_eq!(
-        drawn(&snapshot, None, 2),
+        render(&snapshot, None, 2),
         "Gaps Compared: 0 of 1 resource\n  Gap 1 resource is in 1 stack without configuration \
          (`a`): \n\
          Duplicates Duplicates: 0\nStacks Stacks: 1\n  Stack a: 1 resource\n"
     );
     let nothing = Fixture::new("#- README.md\n").snapshot();
     assert_eq!(
-        drawn(&nothing, None, 2),
+        render(&nothing, None, 2),
         "Duplicates Duplicates: 0\nStacks Stacks: 0\n"
     );
 }
@@ -366,6 +387,7 @@ fn listing_stacks_does_not_replan_cached_ones() {
     let stack = |name| format!("#- {name}/main.tf\nresource \"aws_vpc\" \"v\" {{}}\n");
     let fixture = Fixture::new(&["a", "b"].map(stack).concat());
     let snapshot = fixture.cached_snapshot();
+    // Counts the stacks that were planned, meaning evaluated instead of served from the cache.
     let planned = || {
         snapshot
             .stacks
@@ -373,17 +395,14 @@ fn listing_stacks_does_not_replan_cached_ones() {
             .filter_map(|it| it.if_planned())
             .count()
     };
+    // List the three top-level groups and the two stacks.
     assert_eq!(children(&snapshot, None).len(), 3);
     assert_eq!(
         children(&snapshot, Some(&TreeNode::Stacks(String::new()))).len(),
         2
     );
     assert_eq!(planned(), 0);
+    // Listing the resources of `a` plans only that stack.
     children(&snapshot, Some(&TreeNode::Others("a".to_owned())));
     assert_eq!(planned(), 1);
-}
-
-/// Returns the children of a node, for a workspace without findings.
-fn children(snapshot: &Snapshot, node: Option<&TreeNode>) -> Vec<TreeLine> {
-    gantrycd_views::ide::tree::children(snapshot, &[], node)
 }

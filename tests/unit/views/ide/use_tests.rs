@@ -1,5 +1,9 @@
 //! Tests for hovers, code lenses and references on objects that other stacks *use*, meaning that
 //! one of their resources has the object's ID in an attribute.
+//!
+//! In a fixture, `#- PATH` starts a file, and each line of a state file is a resource instance, on
+//! which `.NAME=` sets an attribute. `$0` marks the cursor. To *plan* a stack is to evaluate its
+//! code, which is slow enough that we avoid it when the cache has the answer.
 
 use std::time::{Duration, Instant};
 
@@ -12,10 +16,10 @@ use gantrycd_views::ide::{consumers_at, lens, lens_spans, references};
 use gantrycd_views::report::RowRelation;
 use indoc::{formatdoc, indoc};
 
-const SUBNET: &str = "subnet-0123456789abcdef0";
-const OLD: &str = "resource \"aws_subnet\" \"old\" {}\n";
-const NEW: &str = "resource \"aws_subnet\" \"new\" {}\n";
-const USERS: [&str; 2] = [
+const SUBNET_ID: &str = "subnet-0123456789abcdef0";
+const OLD_SUBNET: &str = "resource \"aws_subnet\" \"old\" {}\n";
+const NEW_SUBNET: &str = "resource \"aws_subnet\" \"new\" {}\n";
+const CONSUMERS: [&str; 2] = [
     r#"api/main.tf:1 resource "aws_instance" "x""#,
     r#"web/main.tf:1 resource "aws_instance" "x""#,
 ];
@@ -23,22 +27,22 @@ const USERS: [&str; 2] = [
 /// Returns a fixture in which stack `net` manages two subnets, and instances in `api` and `web` use
 /// the old one.
 fn workspace() -> String {
-    let user = |name| {
+    let consumer = |name| {
         formatdoc! {r#"
             #- {name}/main.tf
             resource "aws_instance" "x" {{
-              subnet_id = "{SUBNET}"
+              subnet_id = "{SUBNET_ID}"
             }}
             #- {name}/terraform.tfstate
-            aws_instance.x .subnet_id={SUBNET}
+            aws_instance.x .subnet_id={SUBNET_ID}
         "#}
     };
     formatdoc! {"
         #- net/main.tf
-        {OLD}{NEW}#- net/terraform.tfstate
-        aws_subnet.old .id={SUBNET}
+        {OLD_SUBNET}{NEW_SUBNET}#- net/terraform.tfstate
+        aws_subnet.old .id={SUBNET_ID}
         aws_subnet.new .id=subnet-0fedcba9876543210
-        {api}{web}", api = user("api"), web = user("web")}
+        {api}{web}", api = consumer("api"), web = consumer("web")}
 }
 
 /// Returns a snapshot that comes entirely from the cache, so that no stack has been planned. This
@@ -56,11 +60,12 @@ fn unplanned_snapshot(fixture: &Fixture) -> Snapshot {
 }
 
 #[test]
-fn hover_on_either_side_names_the_other_without_showing_the_id() {
-    let text = hover(&workspace().replace(OLD, &format!("$0{OLD}"))).unwrap();
+fn hovers_on_a_subnet_and_its_consumer_name_each_other() {
+    let text = hover(&workspace().replace(OLD_SUBNET, &format!("$0{OLD_SUBNET}"))).unwrap();
     let line = text
         .lines()
         .find(|it| it.starts_with("Used by [`aws_instance.x` in stack `api`]"));
+    // The line lists both consumers, `api` and `web`, each with the attribute that holds the ID.
     assert_eq!(
         line.map(|it| it.matches(" (through its `subnet_id`)").count()),
         Some(2),
@@ -73,7 +78,8 @@ fn hover_on_either_side_names_the_other_without_showing_the_id() {
         text.contains("Uses [`aws_subnet.old` in stack `net`]"),
         "{text}"
     );
-    assert!(!text.contains(SUBNET), "{text}");
+    // The hover names the resource instead of repeating its ID.
+    assert!(!text.contains(SUBNET_ID), "{text}");
 }
 
 #[test]
@@ -85,12 +91,14 @@ fn lenses_references_and_hovers_do_not_replan_cached_consumers() {
     };
     let lens = lens(&snapshot, &path, span.start, RowRelation::User).unwrap();
     assert_eq!(lens.title, "used by 2 stacks");
-    assert_eq!(describe_targets(&snapshot, &lens.targets), USERS);
+    assert_eq!(describe_targets(&snapshot, &lens.targets), CONSUMERS);
+    // Offset 0 is the header of the old subnet.
     assert_eq!(references(&snapshot, &path, 0, false), lens.targets);
     assert!(
         gantrycd_views::ide::hover(&snapshot, &Default::default(), &path, 0, &|_| String::new())
             .is_some()
     );
+    // Only the stack of the open file was planned, not its consumers.
     let planned = snapshot
         .stacks
         .iter_lazy()
@@ -100,6 +108,7 @@ fn lenses_references_and_hovers_do_not_replan_cached_consumers() {
 
 #[test]
 fn reference_to_a_moved_consumer_leads_to_its_new_block() {
+    // Rename the instance in `api`, whose state still has the old address.
     let moved = indoc! {r#"
         moved {
           from = aws_instance.x
@@ -110,16 +119,17 @@ fn reference_to_a_moved_consumer_leads_to_its_new_block() {
     let snapshot = unplanned_snapshot(&fixture);
     let found = references(&snapshot, &fixture.path("net/main.tf"), 0, false);
     let moved = r#"api/main.tf:5 resource "aws_instance" "y""#;
-    assert_eq!(describe_targets(&snapshot, &found), [moved, USERS[1]]);
+    assert_eq!(describe_targets(&snapshot, &found), [moved, CONSUMERS[1]]);
 }
 
 #[test]
-fn line_of_a_deleted_block_leads_to_its_consumers() {
+fn finding_for_a_deleted_resource_leads_to_its_consumers() {
     let fixture = Fixture::new(&workspace());
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let path = fixture.path("net/main.tf");
     analyzer.update(&mut workspace);
-    workspace.open_document(&path, Source::new(&format!("{NEW}locals {{}}\n")));
+    // Delete the old subnet in the editor, which produces a finding on the line where it was.
+    workspace.open_document(&path, Source::new(&format!("{NEW_SUBNET}locals {{}}\n")));
     let (snapshot, _) = analyzer.update(&mut workspace);
     let findings = checks::run(&snapshot, &Default::default());
     let consumers = |offset: usize| {
@@ -129,8 +139,8 @@ fn line_of_a_deleted_block_leads_to_its_consumers() {
         );
         describe_targets(&snapshot, &found)
     };
-    // The deleted block was on the first line, which now holds `NEW`.
-    assert_eq!(consumers(0), USERS);
-    assert_eq!(consumers(NEW.len() - 1), USERS);
-    assert_eq!(consumers(NEW.len()), [""; 0]);
+    // The deleted block was on the first line, which now holds `NEW_SUBNET`.
+    assert_eq!(consumers(0), CONSUMERS);
+    assert_eq!(consumers(NEW_SUBNET.len() - 1), CONSUMERS);
+    assert_eq!(consumers(NEW_SUBNET.len()), [""; 0]);
 }

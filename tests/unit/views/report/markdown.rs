@@ -1,5 +1,9 @@
 //! Tests that names and sentences from a workspace can be embedded in Markdown without being
 //! interpreted as markup.
+//!
+//! `code` formats a name as inline code. `prose` leaves a sentence as it is, except that words
+//! which could be markup become inline code, and `prose_with_names` also does that for paths and
+//! addresses.
 
 use gantrycd_base::text::escape_control_characters;
 use gantrycd_views::report::markdown::{code, link, prose, prose_with_names};
@@ -24,13 +28,18 @@ fn markup_characters_are_always_rendered_literally() {
         "`", "``", "a", "1.", " ", "_", "*", "-", "(", ")", "[a](b)", "<b>", "&lt;", "\\", "\n",
         "#", "=", "$", ":",
     ];
+    // Try every sequence of three parts.
     let pairs = parts.map(|a| parts.map(|b| [a, b].concat())).concat();
     let triples = pairs.iter().flat_map(|a| parts.map(|b| [a, b].concat()));
     for name in triples.filter(|name| !name.trim().is_empty()) {
         let escaped = escape_control_characters(&name);
         assert_eq!(visible_text(&code(&name)), escaped);
-        let letters = |text: &str| text.replace(['`', ' '], "");
-        assert_eq!(letters(&visible_text(&prose(&name))), letters(&escaped));
+        // `prose` may treat backticks as inline code and drop spaces, so compare the rest.
+        let significant = |text: &str| text.replace(['`', ' '], "");
+        assert_eq!(
+            significant(&visible_text(&prose(&name))),
+            significant(&escaped)
+        );
     }
 }
 
@@ -41,7 +50,7 @@ fn ordinary_prose_is_unchanged() {
 }
 
 #[test]
-fn names_become_code_and_arrows_do_not() {
+fn addresses_and_paths_in_prose_become_inline_code() {
     assert_eq!(
         prose_with_names("aws_vpc.a reads it (live/a → live/b)."),
         "`aws_vpc.a` reads it (`live/a` → `live/b`)."
@@ -49,7 +58,7 @@ fn names_become_code_and_arrows_do_not() {
 }
 
 #[test]
-fn urls_email_addresses_and_brackets_in_prose_become_code() {
+fn words_that_markdown_could_turn_into_links_become_inline_code() {
     assert_eq!(
         prose("see https://a.example, WWW.a.example, a@b.example and a[0]."),
         "see `https://a.example`, `WWW.a.example`, `a@b.example` and `a[0]`."
@@ -58,7 +67,9 @@ fn urls_email_addresses_and_brackets_in_prose_become_code() {
 
 #[test]
 fn name_with_backticks_is_kept_outside_the_link_label() {
+    // An ordinary name is the label. Parentheses in the URL are escaped.
     assert_eq!(link(&code("a"), "file:///b(c)"), "[`a`](file:///b%28c%29)");
+    // VS Code may end a label inside double backticks, so this name gets a separate link.
     assert_eq!(
         link(&code("`a`](b)"), "file:///c"),
         "`` `a`](b) `` ([open](file:///c))"

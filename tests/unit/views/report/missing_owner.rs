@@ -1,5 +1,8 @@
 //! Tests the hover on a `terraform_remote_state` data source when we can't tell which stack owns
 //! the state that it reads.
+//!
+//! Stack `net` stores its state in bucket `b` under the key `net`, and `app` under the key `app`.
+//! The data source is in `app`. In the fixture, `#- PATH` starts a file and `$0` marks the cursor.
 
 use gantrycd_support::fixture::hover;
 use indoc::formatdoc;
@@ -8,7 +11,7 @@ use indoc::formatdoc;
 fn hover_explains_why_the_stack_behind_a_remote_state_is_unknown() {
     let unset = "`var.unset` has no default and isn't set in a `.tfvars` file or `gantrycd.hcl`";
     // Each case has an extra line for the data source, the `key` that it reads, and the reason.
-    for (arguments, key, expected) in [
+    for (extra_line, key, expected) in [
         (
             "",
             "\"net-${var.unset}\"",
@@ -72,20 +75,19 @@ fn hover_explains_why_the_stack_behind_a_remote_state_is_unknown() {
               sensitive = true
             }}
             data $0"terraform_remote_state" "net" {{
-              {arguments}
+              {extra_line}
               backend = "s3"
               config  = {{ bucket = "b", key = {key} }}
             }}
         "#};
+        // Remove Markdown's backslash escapes.
         let found = hover(&text).unwrap().replace('\\', "");
         assert!(
             found.contains(&format!("is unknown, because {expected}.")),
             "{found}"
         );
-        // Only in the last case does one instance still read a known stack.
-        assert_eq!(
-            found.starts_with("Reads the state of"),
-            arguments == "count = 2"
-        );
+        // Only with `count = 2` does one instance still read a known stack, `net`.
+        let has_known_instance = extra_line == "count = 2";
+        assert_eq!(found.starts_with("Reads the state of"), has_known_instance);
     }
 }

@@ -1,21 +1,24 @@
-//! Tests for interpreting the argument of `explain` as a file position or a resource address.
+//! Tests for interpreting the argument of `gantrycd-ls explain` as a position,
+//! `PATH:LINE[:COLUMN]`, or as a resource address.
 
 use gantrycd_identity::Address;
 use gantrycd_views::internals::{address_matches, parse_file_line};
 
 #[test]
-fn file_and_line_are_split_from_the_right() {
+fn line_and_column_are_parsed_even_if_the_path_contains_colons() {
     for (text, expected) in [
         ("a/main.tf:3", Some(("a/main.tf", 3, None))),
         ("a/main.tf:3:14", Some(("a/main.tf", 3, Some(14)))),
         (r"C:\x.tf:3", Some((r"C:\x.tf", 3, None))),
         (r"C:\x.tf:3:1", Some((r"C:\x.tf", 3, Some(1)))),
         ("odd:name.tf:3", Some(("odd:name.tf", 3, None))),
+        // A position needs a path and an unsigned line number, although line 0 still parses.
         (r"C:\x.tf", None),
         ("main.tf:0", Some(("main.tf", 0, None))),
         ("main.tf:", None),
         ("main.tf:-3", None),
         (":3", None),
+        // Addresses and ARNs aren't positions.
         ("aws_s3_bucket.b", None),
         ("arn:aws:iam::111122223333:role/r", None),
     ] {
@@ -26,12 +29,15 @@ fn file_and_line_are_split_from_the_right() {
 #[test]
 fn address_without_an_instance_key_matches_any_instance() {
     let parse = |text| Address::parse(text).unwrap();
-    for (wanted, address, expected) in [
+    // Each case is what the user typed, an instance's address, and whether they match.
+    for (query, address, expected) in [
         ("a_b.c", "a_b.c", true),
         ("a_b.c", "a_b.c[0]", true),
+        // If the query has a key, it must match exactly.
         ("a_b.c[0]", "a_b.c[1]", false),
         ("a_b.c[0]", r#"a_b.c["0"]"#, false),
         ("a_b.c[0]", "a_b.c", false),
+        // The mode and the module path must match too, although module keys can be omitted.
         ("a_b.c", "data.a_b.c", false),
         ("a_b.c", "module.m.a_b.c", false),
         ("module.m.a_b.c", r#"module.m["k"].a_b.c[3]"#, true),
@@ -39,9 +45,9 @@ fn address_without_an_instance_key_matches_any_instance() {
         ("module.m.a_b.c", "module.m.module.n.a_b.c", false),
     ] {
         assert_eq!(
-            address_matches(&parse(wanted), &parse(address)),
+            address_matches(&parse(query), &parse(address)),
             expected,
-            "{wanted} {address}"
+            "{query} {address}"
         );
     }
 }

@@ -1,14 +1,22 @@
-//! Tests that `init` derives the `backend_config` setting from the `-backend-config` options in CI.
+//! Tests that `gantrycd-ls init` derives the `backend_config` setting from the `-backend-config`
+//! options that CI passes to `terraform init`.
 //!
-//! In a workspace, `app/ bucket var.size` is a root module with that backend argument and variable,
-//! and `app/dev.hcl: bucket` is a file that sets `bucket`. An expected result is either a proposed
-//! `stack` block or, with `?`, a question for the user. See [`check`].
+//! In a test's files, `app/ backend(bucket) variables(size)` is a root module whose `s3` backend
+//! sets `bucket` and which declares the variable `size`. `app/dev.hcl sets(key)` is a file that
+//! sets `key`, and `#- PATH` starts a file that is given in full.
+//!
+//! [`check`] expects the proposed `stack` blocks for `gantrycd.hcl`, followed by any questions for
+//! the user. A block is written as `LABEL { ARGUMENTS }`, without quotes. The label `app@dev`
+//! selects one environment of `app`.
+//!
+//! A proposed value may contain placeholders. For the directory `live/eu/net`, `{directory:-1}` is
+//! `net` and `{directory:2..}` is `eu/net`.
 
 use indoc::{formatdoc, indoc};
 
 use super::check;
 
-/// Returns a GitHub workflow to append to a workspace. Its only job has the extra YAML keys in
+/// Returns a GitHub workflow to append to a test's files. Its only job has the extra YAML keys in
 /// `job`, and runs `script`.
 fn workflow(job: &str, script: &str) -> String {
     let (job, script) = (
@@ -27,10 +35,12 @@ fn workflow(job: &str, script: &str) -> String {
     "}
 }
 
+/// The job keys that run every step in the directory `app`.
 const IN_APP: &str = "defaults: { run: { working-directory: app } }";
 
 #[test]
 fn literal_arguments_are_proposed_without_credentials() {
+    // `secret_key` and `profile` are credentials, which wouldn't work on another machine.
     let script = concat!(
         "terraform init -backend-config=bucket=st -backend-config 'key=app/dev' \\\n",
         "  -backend-config=region=eu-west-1 -backend-config=secret_key=hunter2 \\\n",
@@ -38,7 +48,7 @@ fn literal_arguments_are_proposed_without_credentials() {
         "terraform apply",
     );
     let text = check(
-        &format!("app/{}", workflow(IN_APP, script)),
+        &format!("app/ backend(){}", workflow(IN_APP, script)),
         &["app { backend_config = { bucket = st key = app/dev region = eu-west-1 } }"],
     );
     let expected = indoc! {r#"
@@ -62,8 +72,11 @@ fn workflow_matrix_becomes_one_block_with_placeholders() {
     let script = indoc! {r#"
         terraform init -backend-config="bucket=${BUCKET}" -backend-config=key=${{ matrix.dir }}/${{ matrix.env }}.tfstate
         terraform apply -var-file=../${{ matrix.env }}.tfvars"#};
-    let files =
-        "live/app/ var.size\nlive/net/ var.size\nlive/dev.tfvars: size\nlive/prod.tfvars: size";
+    let files = indoc! {"
+        live/app/ backend() variables(size)
+        live/net/ backend() variables(size)
+        live/dev.tfvars sets(size)
+        live/prod.tfvars sets(size)"};
     check(
         &format!("{files}{}", workflow(job, script)),
         &[
@@ -74,7 +87,8 @@ fn workflow_matrix_becomes_one_block_with_placeholders() {
 }
 
 #[test]
-fn irregular_value_is_proposed_in_a_separate_block_per_environment() {
+fn argument_that_fits_no_placeholder_is_proposed_per_environment() {
+    // The key follows from the environment's name, but the bucket's `a1` and `b2` don't.
     let job = format!(
         "strategy: {{ matrix: {{ include: [{{ env: dev, id: a1 }}, {{ env: prod, id: b2 }}] }} }}\n\
          {IN_APP}"
@@ -82,11 +96,12 @@ fn irregular_value_is_proposed_in_a_separate_block_per_environment() {
     let script = indoc! {"
         tofu init -backend-config=bucket=st-${{ matrix.id }}-${{ matrix.env }} -backend-config=key=${{ matrix.env }}
         tofu apply -var-file=${{ matrix.env }}.tfvars"};
+    let files = indoc! {"
+        app/ backend() variables(size)
+        app/dev.tfvars sets(size)
+        app/prod.tfvars sets(size)"};
     check(
-        &format!(
-            "app/ var.size\napp/dev.tfvars: size\napp/prod.tfvars: size{}",
-            workflow(&job, script)
-        ),
+        &format!("{files}{}", workflow(&job, script)),
         &[
             "app { backend_environments = [dev, prod] var_files = [*.tfvars] backend_config = { \
              key = {environment} } }",
@@ -97,9 +112,16 @@ fn irregular_value_is_proposed_in_a_separate_block_per_environment() {
 }
 
 #[test]
-fn computed_directory_is_used_only_if_the_state_key_contains_it_too() {
-    let stacks = "live/app/\nlive/eu/net/\nlive/own/ bucket key\nother/ bucket";
-    let other = "other? The backend is missing `key`, and no matching backend file was found";
+fn pipeline_with_a_variable_directory_is_used_only_if_the_state_key_varies_with_it() {
+    // The pipelines run in `live/X` with the key `X/x`, for an unknown X. That fits `app` and
+    // `eu/net`, but `own` already sets its key, and `other` isn't under `live`.
+    let stacks = indoc! {"
+        live/app/ backend()
+        live/eu/net/ backend()
+        live/own/ backend(bucket, key)
+        other/ backend(bucket)"};
+    let other =
+        "question for other: The backend is missing `key`, and no matching backend file was found";
     let init = "terraform init -backend-config=bucket=st -backend-config=key";
     let job = "defaults: { run: { working-directory: 'live/${{ inputs.stack }}' } }";
     let in_job = workflow(
@@ -124,42 +146,53 @@ fn computed_directory_is_used_only_if_the_state_key_contains_it_too() {
             &[&blocks[0], &blocks[1], other],
         );
     }
+    // A fixed key can't belong to every directory that the pipeline might run in.
     let unrelated = workflow(job, &format!("{init}=x\nterraform apply"));
     check(
-        &format!("live/app/{unrelated}"),
+        &format!("live/app/ backend(){unrelated}"),
         &[
-            "live/app? The backend is missing `bucket` and `key`, and no matching backend file \
-             was found",
+            "question for live/app: The backend is missing `bucket` and `key`, and no matching \
+             backend file was found",
         ],
     );
 }
 
 #[test]
-fn after_cd_only_the_new_directory_gets_the_arguments() {
+fn backend_arguments_are_proposed_for_the_directory_that_the_script_changes_to() {
+    // The repository's root is a module too, but the script leaves it before `terraform init`.
     let job = "env: { TF_CLI_ARGS_init: -backend-config=bucket=st }";
     let script = indoc! {"
         cd app
         terraform init -backend-config=key=x
         terraform apply"};
+    let files = indoc! {"
+        ./ backend(bucket, key)
+        app/ backend()"};
     check(
-        &format!("./ bucket key\napp/{}", workflow(job, script)),
+        &format!("{files}{}", workflow(job, script)),
         &["app { backend_config = { bucket = st key = x } }"],
     );
 }
 
 #[test]
-fn secret_or_computed_value_is_asked_about_instead_of_proposed() {
-    let question = |name| format!("app? A pipeline passes a secret or computed value for `{name}`");
+fn init_asks_the_user_for_a_backend_argument_that_is_secret() {
+    let question = |name| {
+        format!("question for app: A pipeline passes a secret or computed value for `{name}`")
+    };
     let script = |options: &str| format!("terraform init {options}\nterraform apply");
     let options = "-backend-config=bucket=${{ secrets.BUCKET }} -backend-config=key=x";
     let pipeline = workflow(IN_APP, &script(options));
     check(
-        &format!("app/{pipeline}"),
+        &format!("app/ backend(){pipeline}"),
         &["app { backend_config = { key = x } }", &question("bucket")],
     );
     // The pipeline overrides the backend block's bucket, so proposing only `key` would point at the
     // wrong state.
-    check(&format!("app/ bucket{pipeline}"), &[&question("bucket")]);
+    check(
+        &format!("app/ backend(bucket){pipeline}"),
+        &[&question("bucket")],
+    );
+    // A URL that contains a password is treated as a secret.
     let pipeline = workflow(
         IN_APP,
         &script("-backend-config=address=https://me:hunter2@a.example"),
@@ -176,7 +209,11 @@ fn secret_or_computed_value_is_asked_about_instead_of_proposed() {
 #[test]
 fn arguments_are_combined_with_backend_files() {
     let job = format!("strategy: {{ matrix: {{ env: [dev, prod] }} }}\n{IN_APP}");
-    let files = "app/\napp/dev.hcl: bucket\napp/prod.hcl: bucket";
+    let files = indoc! {"
+        app/ backend()
+        app/dev.hcl sets(bucket)
+        app/prod.hcl sets(bucket)"};
+    // The backend file comes after `bucket=replaced` and overrides it, so only `key` is proposed.
     let script = indoc! {"
         terraform init -backend-config=bucket=replaced -backend-config=${{ matrix.env }}.hcl -backend-config=key=app-${{ matrix.env }}
         terraform apply"};
@@ -187,17 +224,18 @@ fn arguments_are_combined_with_backend_files() {
 }
 
 #[test]
-fn backend_applied_both_with_and_without_overrides_is_asked_about() {
+fn init_asks_the_user_when_only_some_jobs_override_the_backend() {
     let pipeline = workflow(
         IN_APP,
         "terraform init -backend-config=key=preview\nterraform apply",
     );
-    let plain = "  live:\n    steps: [{ run: terraform -chdir=app apply }]\n";
+    // A second job applies the same directory with the backend block's own key.
+    let second_job = "  live:\n    steps: [{ run: terraform -chdir=app apply }]\n";
     check(
-        &format!("app/ bucket key{pipeline}{plain}"),
+        &format!("app/ backend(bucket, key){pipeline}{second_job}"),
         &[
-            "app? Pipelines pass different backend arguments, but environment names can't be \
-             derived from them",
+            "question for app: Pipelines pass different backend arguments, but environment names \
+             can't be derived from them",
         ],
     );
 }
@@ -206,8 +244,8 @@ fn backend_applied_both_with_and_without_overrides_is_asked_about() {
 fn atlantis_repo_rel_dir_becomes_the_directory_placeholder() {
     check(
         indoc! {"
-            live/app/
-            live/net/
+            live/app/ backend()
+            live/net/ backend()
             #- atlantis.yaml
             projects: [
               { dir: live/app }, { dir: 'live/net' }

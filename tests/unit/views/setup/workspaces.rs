@@ -1,16 +1,20 @@
-//! Tests that `init` finds the names of a stack's Terraform workspaces.
+//! Tests that `gantrycd-ls init` finds the names of a stack's Terraform workspaces.
 //!
-//! In a fixture, `a/ bucket key var.v` is a root module with those backend arguments and that
-//! variable, and `a/dev.tfvars: v` is a file that sets `v`. An expected result is either a proposed
-//! `stack` block or, with `?`, a question for the user. See [`check`].
+//! In a test's files, `a/ backend(bucket) variables(size)` is a root module whose `s3` backend sets
+//! `bucket` and which declares the variable `size`. `a/dev.tfvars sets(size)` is a file that sets
+//! it, and `#- PATH` starts a file that is given in full.
+//!
+//! [`check`] expects the proposed `stack` blocks for `gantrycd.hcl`, followed by any questions for
+//! the user. A block is written as `LABEL { ARGUMENTS }`, without quotes. The label `a@dev` selects
+//! one Terraform workspace of `a`.
 
 use indoc::{formatdoc, indoc};
 
 use super::check;
 
-const GUESS: &str = "a? The names in `workspaces` are a guess";
-const UNNAMED: &str = "a? The configuration seems to use Terraform workspaces, but their names \
-    weren't found in any file";
+const GUESS: &str = "question for a: The names in `workspaces` are a guess";
+const UNNAMED: &str = "question for a: The configuration seems to use Terraform workspaces, but \
+    their names weren't found in any file";
 /// A file that shows that stack `a` uses Terraform workspaces.
 const USES_WORKSPACE: &str = indoc! {r#"
     #- a/name.tf
@@ -19,26 +23,37 @@ const USES_WORKSPACE: &str = indoc! {r#"
 
 #[test]
 fn workspace_names_are_guessed_from_variable_files() {
+    // Each layout has a file for `blue` and one for `prod-eu`, where the `*` is.
     for pattern in [
         "etc/*.tfvars",
         "terraform-*.tfvars",
         "env/*/terraform.tfvars",
         "../*.vars.tfvars",
     ] {
-        let files = ["blue", "prod-eu"].map(|it| format!("a/{}: v\n", pattern.replace('*', it)));
+        let files =
+            ["blue", "prod-eu"].map(|it| format!("a/{} sets(v)\n", pattern.replace('*', it)));
+        // Normalize the paths of the last pattern, whose files are in the parent directory.
         let files = files.concat().replace("a/../", "");
         check(
-            &format!("a/ bucket key var.v\n{files}{USES_WORKSPACE}"),
+            &formatdoc! {"
+                a/ backend(bucket, key) variables(v)
+                {files}{USES_WORKSPACE}"},
             &[
                 &format!("a {{ workspaces = [blue, prod-eu] var_files = [{pattern}] }}"),
                 GUESS,
             ],
         );
     }
+    // These files set different variables, so they don't look like alternatives.
     check(
-        &format!("a/ bucket key var.v var.w\na/dns.tfvars: v\na/net.tfvars: w\n{USES_WORKSPACE}"),
+        &formatdoc! {"
+            a/ backend(bucket, key) variables(v, w)
+            a/dns.tfvars sets(v)
+            a/net.tfvars sets(w)
+            {USES_WORKSPACE}"},
         &[
-            "a? It's unclear which stacks use these variable files: dns.tfvars, net.tfvars",
+            "question for a: It's unclear which stacks use these variable files: dns.tfvars, \
+             net.tfvars",
             UNNAMED,
         ],
     );
@@ -46,17 +61,25 @@ fn workspace_names_are_guessed_from_variable_files() {
 
 #[test]
 fn variable_files_are_not_taken_for_workspaces_without_other_evidence() {
-    let files = "a/ bucket key var.v\nb/ bucket key\na/dev.tfvars: v\na/prod.tfvars: v\n";
-    let script = "Makefile\napply:\n\tterraform workspace select $(ENV)\n";
+    let files = indoc! {"
+        a/ backend(bucket, key) variables(v)
+        b/ backend(bucket, key)
+        a/dev.tfvars sets(v)
+        a/prod.tfvars sets(v)
+    "};
+    let makefile = "apply:\n\tterraform workspace select $(ENV)\n";
+    // A Makefile at the root is evidence that `a` uses workspaces.
     check(
-        &format!("{files}#- {script}"),
+        &format!("{files}#- Makefile\n{makefile}"),
         &[
             "a { workspaces = [dev, prod] var_files = [*.tfvars] }",
             GUESS,
         ],
     );
-    let unclear = "a? It's unclear which stacks use these variable files: dev.tfvars, prod.tfvars";
-    check(&format!("{files}#- b/{script}"), &[unclear]);
+    let unclear = "question for a: It's unclear which stacks use these variable files: \
+        dev.tfvars, prod.tfvars";
+    // One in the directory of `b` isn't.
+    check(&format!("{files}#- b/Makefile\n{makefile}"), &[unclear]);
     // The `default` workspace has state, so it may be one of the two environments.
     let state = "#- a/terraform.tfstate\ndata.aws_s3_bucket.b arn=arn:aws:s3:::b\n";
     check(&format!("{files}{USES_WORKSPACE}{state}"), &[unclear]);
@@ -66,7 +89,7 @@ fn variable_files_are_not_taken_for_workspaces_without_other_evidence() {
 fn workspace_names_are_guessed_from_maps_and_files_indexed_by_workspace() {
     let files = |value: &str| {
         formatdoc! {r#"
-            a/ bucket key
+            a/ backend(bucket, key)
             #- a/config/qa.yaml
             #- a/size.tf
             variable "sizes" {{ default = {{ dev = 1, prod = 2 }} }}
@@ -78,9 +101,12 @@ fn workspace_names_are_guessed_from_maps_and_files_indexed_by_workspace() {
             output "size" {{ value = {value} }}
         "#}
     };
+    // Each case is the output's expression and the workspaces that it suggests. The code already
+    // holds each workspace's values, so `var_files = []` is proposed.
     for (value, names) in [
         ("var.sizes[terraform.workspace]", "dev, prod"),
         ("local.sizes[local.env]", "default, live"),
+        // Here `default` is only the fallback, not a workspace.
         (
             "lookup(local.sizes, local.env, local.sizes.default)",
             "live",
@@ -90,6 +116,7 @@ fn workspace_names_are_guessed_from_maps_and_files_indexed_by_workspace() {
         let block = format!("a {{ workspaces = [{names}] var_files = [] }}");
         check(&files(value), &[&block, GUESS]);
     }
+    // `tier` depends on the workspace, but isn't its name.
     check(&files("local.sizes[local.tier]"), &[UNNAMED]);
 }
 
@@ -97,8 +124,8 @@ fn workspace_names_are_guessed_from_maps_and_files_indexed_by_workspace() {
 fn workspace_names_are_taken_from_ci_pipelines() {
     check(
         indoc! {"
-            a/ bucket key
-            b/ bucket key
+            a/ backend(bucket, key)
+            b/ backend(bucket, key)
             #- .github/workflows/apply.yml
             jobs:
               apply:
@@ -109,10 +136,12 @@ fn workspace_names_are_taken_from_ci_pipelines() {
         "},
         &["a { workspaces = [blue, green] }"],
     );
+    // Atlantis passes `env/WORKSPACE.tfvars` if it exists. `blue` has none, and needs its own block
+    // so that it doesn't inherit the file of `default`.
     check(
         indoc! {"
-            a/ bucket key var.v
-            a/env/default.tfvars: v
+            a/ backend(bucket, key) variables(v)
+            a/env/default.tfvars sets(v)
             #- atlantis.yaml
             projects: [{ dir: a }, { dir: a, workspace: blue }]
         "},
@@ -124,33 +153,40 @@ fn workspace_names_are_taken_from_ci_pipelines() {
 }
 
 #[test]
-fn script_is_ignored_if_its_workspaces_are_computed_or_for_another_stack() {
+fn workspace_names_are_guessed_from_a_script_only_if_literal_and_generic() {
+    // A script at the root, shared by `a` and `b`, creates these two workspaces.
     let files = |names: [&str; 2]| {
         let lines = names
             .map(|it| format!("tofu workspace new {it}\n"))
             .concat();
-        format!("a/ bucket key\nb/ bucket key\n{USES_WORKSPACE}#- create.sh\n{lines}")
+        formatdoc! {"
+            a/ backend(bucket, key)
+            b/ backend(bucket, key)
+            {USES_WORKSPACE}#- create.sh
+            {lines}"}
     };
     check(
         &files(["dev", "prod"]),
         &["a { workspaces = [dev, prod] }", GUESS],
     );
+    // Such specific names may be meant for another directory.
     check(&files(["b-dev", "b-prod"]), &[UNNAMED]);
+    // One name is computed, and the other alone may just be an example.
     check(&files(["dev", "$NAME"]), &[UNNAMED]);
 }
 
 #[test]
-fn file_whose_name_merely_contains_a_workspace_name_is_asked_about() {
+fn non_prod_tfvars_is_not_assigned_to_the_prod_workspace() {
     check(
         &formatdoc! {"
-            a/ bucket key var.v
-            a/etc/dev.tfvars: v
-            a/etc/prod.tfvars: v
-            a/non-prod.tfvars: v
+            a/ backend(bucket, key) variables(v)
+            a/etc/dev.tfvars sets(v)
+            a/etc/prod.tfvars sets(v)
+            a/non-prod.tfvars sets(v)
             {USES_WORKSPACE}"},
         &[
             "a { workspaces = [dev, prod] }",
-            "a? It's unclear which stacks use these variable files: non-prod.tfvars",
+            "question for a: It's unclear which stacks use these variable files: non-prod.tfvars",
             GUESS,
         ],
     );

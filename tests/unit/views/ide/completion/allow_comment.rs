@@ -23,17 +23,21 @@ fn completed(line: &str) -> Vec<String> {
 }
 
 #[test]
-fn the_keyword_is_completed_only_at_the_start_of_a_comment() {
+fn allow_directive_is_completed_only_at_the_start_of_a_comment() {
     assert_eq!(completed("# gan$0"), ["# gantrycd-ls: allow"]);
+    // Nothing is offered in an empty comment, after other words or inside a string.
     for line in ["# $0", "# see gan$0", r##"locals { a = "# gan$0" }"##] {
         assert!(completed(line).is_empty(), "{line}");
     }
 }
 
 #[test]
-fn check_codes_not_yet_listed_are_completed_before_the_reason() {
+fn allow_comment_offers_the_check_codes_that_it_does_not_list_yet() {
+    // Accepting the check code `bare-null` replaces the whole word at the cursor, `bar`.
     let lines = completed("# gantrycd-ls: allow syntax, ba$0r -- why");
     assert!(lines.contains(&"# gantrycd-ls: allow syntax, bare-null -- why".to_owned()));
+    // One code fewer is offered than for an empty list, because `syntax` is already there.
     assert_eq!(lines.len() + 1, completed("# gantrycd-ls: allow $0").len());
+    // The reason is free text.
     assert!(completed("# gantrycd-ls: allow syntax -- $0").is_empty());
 }

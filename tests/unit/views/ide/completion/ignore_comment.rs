@@ -1,14 +1,14 @@
-//! Tests for completing the ignore comment, which opts a resource or data source out of having an
-//! identity. `$0` marks the cursor.
+//! Tests for completing the ignore comment, [`COMMENT`], which excludes a resource or data source
+//! from gantrycd's search for duplicates and dependencies. `$0` marks the cursor.
 
 use gantrycd_support::fixture::completions;
 use indoc::{formatdoc, indoc};
 
 const COMMENT: &str = "# gantrycd:resource-identity: ignore=true";
 
-/// Returns what the cursor's line would become after accepting each completion, leaving out the
-/// completions for allow comments.
-fn lines(text: &str) -> Vec<String> {
+/// Returns what the cursor's line would become after accepting each completion. Leaves out `#
+/// gantrycd-ls: allow`, a different comment that starts with the same letters.
+fn completed_lines(text: &str) -> Vec<String> {
     let offered = completions(&format!("#- a/main.tf\n{text}"));
     offered
         .into_iter()
@@ -20,6 +20,7 @@ fn lines(text: &str) -> Vec<String> {
 #[test]
 fn ignore_comment_is_offered_above_a_block_and_directly_inside_it() {
     for text in [
+        // Above a block, even with another comment in between.
         "$0\nresource \"aws_kms_alias\" \"k\" {}\n",
         "g$0\nresource \"aws_kms_alias\" \"k\" {}\n",
         indoc! {r#"
@@ -29,6 +30,7 @@ fn ignore_comment_is_offered_above_a_block_and_directly_inside_it() {
             # tfsec:ignore:x
             data "aws_vpc" "v" {}
         "#},
+        // Inside a block, even one that isn't closed yet.
         indoc! {r#"
             resource "aws_kms_alias" "k" {
               gan$0
@@ -43,7 +45,7 @@ fn ignore_comment_is_offered_above_a_block_and_directly_inside_it() {
         "#},
         "resource \"aws_kms_alias\" \"k\" {\n  name = \"k\"\n  g$0",
     ] {
-        let lines = lines(text);
+        let lines = completed_lines(text);
         assert_eq!(lines.len(), 1, "{text}: {lines:?}");
         assert_eq!(lines[0].trim(), COMMENT, "{text}");
     }
@@ -51,9 +53,10 @@ fn ignore_comment_is_offered_above_a_block_and_directly_inside_it() {
 
 #[test]
 fn every_prefix_of_the_ignore_comment_is_completed_in_each_comment_style() {
-    let directive = &COMMENT[2..];
+    let directive = COMMENT.strip_prefix("# ").unwrap();
     for length in 1..=directive.len() {
         let typed = &directive[..length];
+        // Each case is a file with the partly typed comment, and that line after completion.
         for (text, line) in [
             (
                 format!("# {typed}$0\nresource \"aws_kms_alias\" \"k\" {{}}\n"),
@@ -84,9 +87,7 @@ fn every_prefix_of_the_ignore_comment_is_completed_in_each_comment_style() {
                 format!("  {COMMENT}"),
             ),
         ] {
-            // This includes prefixes that look like a misspelled comment, such as one ending in
-            // `igno`.
-            assert_eq!(lines(&text), [line], "{text}");
+            assert_eq!(completed_lines(&text), [line], "{text}");
         }
     }
 }
@@ -94,14 +95,17 @@ fn every_prefix_of_the_ignore_comment_is_completed_in_each_comment_style() {
 #[test]
 fn ignore_comment_is_not_offered_where_it_would_have_no_effect() {
     for text in [
+        // The comment's last word doesn't start the directive.
         "# $0\nresource \"aws_kms_alias\" \"k\" {}\n",
         "# x$0\nresource \"aws_kms_alias\" \"k\" {}\n",
         "# ngan$0\nresource \"aws_kms_alias\" \"k\" {}\n",
+        // A blank line separates the comment from the block.
         indoc! {r#"
             # gan$0
 
             resource "aws_kms_alias" "k" {}
         "#},
+        // The block isn't a resource or data source of a supported provider.
         indoc! {r#"
             # gan$0
             module "m" {
@@ -115,7 +119,9 @@ fn ignore_comment_is_not_offered_where_it_would_have_no_effect() {
               gan$0
             }
         "},
+        // The word is the start of something else.
         "res$0\nresource \"aws_kms_alias\" \"k\" {}\n",
+        // The cursor is in a nested block.
         indoc! {r#"
             resource "aws_kms_alias" "k" {
               lifecycle {
@@ -130,6 +136,7 @@ fn ignore_comment_is_not_offered_where_it_would_have_no_effect() {
               }
             }
         "#},
+        // The cursor is in an argument's value or name, a string or a heredoc.
         indoc! {r#"
             resource "aws_kms_alias" "k" {
               name = gan$0
@@ -152,6 +159,7 @@ fn ignore_comment_is_not_offered_where_it_would_have_no_effect() {
             E
             }
         "#},
+        // The block already has an ignore comment.
         indoc! {r#"
             # gan$0
             # gantrycd:resource-identity: ignore=true
@@ -163,8 +171,9 @@ fn ignore_comment_is_not_offered_where_it_would_have_no_effect() {
               gan$0
             }
         "#},
+        // Other code follows on the same line.
         "gan$0 = 1\nresource \"aws_kms_alias\" \"k\" {}\n",
     ] {
-        assert_eq!(lines(text), [""; 0], "{text}");
+        assert_eq!(completed_lines(text), [""; 0], "{text}");
     }
 }

@@ -1,5 +1,8 @@
-//! Tests for completing the keys and values of gantrycd's two tags: the realm tag and the ID tag.
-//! `$0` marks the cursor.
+//! Tests for completing the keys and values of gantrycd's two tags. The ID tag overrides an
+//! object's ID, and the realm tag tells apart objects whose IDs are equal.
+//!
+//! In a fixture, `#- PATH` starts a file, and `$0` marks the cursor, so `gan$0` is a half-typed tag
+//! key.
 
 use gantrycd_support::fixture::completions;
 use indoc::{formatdoc, indoc};
@@ -7,7 +10,8 @@ use indoc::{formatdoc, indoc};
 const REALM: &str = "gantrycd:resource-identity-realm";
 const ID: &str = "gantrycd:resource-identity";
 
-/// Three stacks that provide realms to complete: two use `live`, and one uses `dev`.
+/// The state of three stacks, which every test includes. Two have a bucket tagged with the realm
+/// `live`, and one with `dev`.
 const REALMS: &str = indoc! {"
     #- r1/terraform.tfstate
     aws_s3_bucket.b arn=arn:aws:s3:::b1 realm=live
@@ -30,7 +34,7 @@ fn completions_of(text: &str) -> Vec<(String, String)> {
 
 /// The names that are offered at the cursor.
 #[track_caller]
-fn names(text: &str) -> Vec<String> {
+fn offered_names(text: &str) -> Vec<String> {
     completions_of(text)
         .into_iter()
         .map(|(name, _)| name)
@@ -39,13 +43,13 @@ fn names(text: &str) -> Vec<String> {
 
 /// The line at the cursor after the user accepts the completion `name`.
 #[track_caller]
-fn chosen(text: &str, name: &str) -> String {
+fn line_after_accepting(text: &str, name: &str) -> String {
     let offered = completions_of(text);
     let mut chosen = offered.iter().filter(|completion| completion.0 == name);
     let (_, line) = chosen
         .next()
         .unwrap_or_else(|| panic!("{text}: {offered:#?}"));
-    assert!(chosen.next().is_none(), "twice");
+    assert!(chosen.next().is_none(), "{name} is offered twice");
     line.clone()
 }
 
@@ -87,25 +91,26 @@ fn realm_and_id_keys_are_offered_in_tags_unless_already_set() {
                   type = map(string)
                 }
             "#};
-        assert_eq!(names(&text), [REALM, ID], "{text}");
+        assert_eq!(offered_names(&text), [REALM, ID], "{text}");
     }
     // A tag that the map already contains isn't offered again.
     for key in [REALM, ID] {
         let other = if key == ID { REALM } else { ID };
         let text = queue(&format!("{{\n    \"{key}\" = \"x\"\n    $0\n  }}"));
-        assert_eq!(names(&text), [other]);
+        assert_eq!(offered_names(&text), [other]);
         let text = queue(&format!("{{\n    $0\n    \"{key}\" : \"x\"\n  }}"));
-        assert_eq!(names(&text), [other]);
+        assert_eq!(offered_names(&text), [other]);
     }
+    // The key under the cursor doesn't count as already set.
     assert_eq!(
-        names(&queue(&format!(r#"{{ "{REALM}$0" = "x" }}"#))),
+        offered_names(&queue(&format!(r#"{{ "{REALM}$0" = "x" }}"#))),
         [REALM]
     );
 }
 
 #[test]
 fn completing_a_key_keeps_the_existing_quotes_separator_and_value() {
-    let line = |tags: &str| chosen(&queue(tags), REALM);
+    let line = |tags: &str| line_after_accepting(&queue(tags), REALM);
     let key = "\"gantrycd:resource-identity-realm\"";
     assert_eq!(line("{ gan$0 }"), format!("  tags = {{ {key} =  }}"));
     assert_eq!(line("{ $0 }"), format!("  tags = {{ {key} =  }}"));
@@ -122,6 +127,7 @@ fn completing_a_key_keeps_the_existing_quotes_separator_and_value() {
         line(r#"{ "gan$0try" = 1 }"#),
         format!("  tags = {{ {key} = 1 }}")
     );
+    // An unclosed quote is closed, even after a multi-byte character.
     assert_eq!(line("{ \"gan$0 }"), format!("  tags = {{ {key} =  }}"));
     assert_eq!(line("{\n    \"gan$0\n  }"), format!("    {key} = "));
     assert_eq!(
@@ -132,13 +138,14 @@ fn completing_a_key_keeps_the_existing_quotes_separator_and_value() {
 
 #[test]
 fn tag_keys_are_offered_in_any_map_that_flows_into_tags() {
-    let uses = queue(r#"merge(local.common, { Name = "q" })"#);
+    let tagged_queue = queue(r#"merge(local.common, { Name = "q" })"#);
     for text in [
+        // The queue's tags include `local.common`, which these cases build in various ways.
         formatdoc! {"
             locals {{
               common = {{ gan$0 }}
             }}
-            {uses}"},
+            {tagged_queue}"},
         formatdoc! {"
             locals {{
               common = merge(local.more, {{}})
@@ -146,13 +153,13 @@ fn tag_keys_are_offered_in_any_map_that_flows_into_tags() {
                 gan$0
               }}
             }}
-            {uses}"},
+            {tagged_queue}"},
         formatdoc! {"
             locals {{
               all = {{ sqs = {{ gan$0 }} }}
               common = local.all.sqs
             }}
-            {uses}"},
+            {tagged_queue}"},
         formatdoc! {r#"
             variable "t" {{
               default = {{ gan$0 }}
@@ -160,12 +167,12 @@ fn tag_keys_are_offered_in_any_map_that_flows_into_tags() {
             locals {{
               common = var.t
             }}
-            {uses}"#},
+            {tagged_queue}"#},
         formatdoc! {"
             locals {{
               common = {{ for k, v in {{ gan$0 }} : k => v }}
             }}
-            {uses}"},
+            {tagged_queue}"},
         // Each instance has its own tags.
         indoc! {r#"
             locals {
@@ -179,6 +186,7 @@ fn tag_keys_are_offered_in_any_map_that_flows_into_tags() {
             }
         "#}
         .to_owned(),
+        // A provider's default tags.
         indoc! {r#"
             provider "aws" {
               default_tags {
@@ -244,13 +252,14 @@ fn tag_keys_are_offered_in_any_map_that_flows_into_tags() {
         .to_owned(),
     ] {
         let text = format!("#- a/main.tf\n{text}");
-        assert_eq!(names(&text), [REALM, ID], "{text}");
+        assert_eq!(offered_names(&text), [REALM, ID], "{text}");
     }
 }
 
 #[test]
 fn tag_keys_are_not_offered_where_they_would_not_become_tags() {
     for text in [
+        // The cursor isn't in a map.
         "$0",
         "gan$0",
         indoc! {"
@@ -280,8 +289,7 @@ fn tag_keys_are_not_offered_where_they_would_not_become_tags() {
               tags = { Name = local.common.Name }
             }
         "#},
-        // Untaggable types, unknown types and providers, and places that aren't a resource's tag
-        // key.
+        // These types have no tags, define them as blocks, or use `tags` to select other objects.
         indoc! {r#"
             resource "aws_kms_alias" "k" {
               tags = { gan$0 }
@@ -297,6 +305,7 @@ fn tag_keys_are_not_offered_where_they_would_not_become_tags() {
               tags = { gan$0 }
             }
         "#},
+        // We have no rules for these types and providers, including a third party's `aws`.
         indoc! {r#"
             resource "aws_unheard_of" "g" {
               tags = { gan$0 }
@@ -329,11 +338,13 @@ fn tag_keys_are_not_offered_where_they_would_not_become_tags() {
               }
             }
         "#},
+        // A data source's tags are a filter.
         indoc! {r#"
             data "aws_vpc" "v" {
               tags = { gan$0 }
             }
         "#},
+        // The cursor isn't in a `tags` map.
         indoc! {r#"
             resource "aws_sqs_queue" "q" {
               redrive = { gan$0 }
@@ -356,6 +367,7 @@ fn tag_keys_are_not_offered_where_they_would_not_become_tags() {
               }
             }
         "#},
+        // The cursor is in another tag's value or key, in a computed key, or in front of a key.
         indoc! {r#"
             resource "aws_sqs_queue" "q" {
               tags = { Name = gan$0 }
@@ -381,11 +393,13 @@ fn tag_keys_are_not_offered_where_they_would_not_become_tags() {
               tags = { $0"x" = 1 }
             }
         "#},
+        // The condition would filter the tag out.
         indoc! {r#"
             resource "aws_sqs_queue" "q" {
               tags = { for k, v in { gan$0 } : k => v if k == "x" }
             }
         "#},
+        // The cursor is in a comment.
         indoc! {r#"
             resource "aws_sqs_queue" "q" {
               tags = { # gantrycd:$0
@@ -431,78 +445,85 @@ fn tag_keys_are_not_offered_where_they_would_not_become_tags() {
             }
         "#},
     ] {
-        assert_eq!(names(text), [""; 0], "{text}");
+        assert_eq!(offered_names(text), [""; 0], "{text}");
     }
 }
 
 #[test]
 fn existing_realms_are_offered_with_the_most_used_first() {
-    let realm = |value: &str| queue(&format!(r#"{{ "{REALM}" = {value} }}"#));
+    let with_realm = |value: &str| queue(&format!(r#"{{ "{REALM}" = {value} }}"#));
     for value in ["\"$0\"", "\"li$0\"", "\"$0", "\"de$0v\"", "$0"] {
-        assert_eq!(names(&realm(value)), ["live", "dev"], "{value}");
+        assert_eq!(
+            offered_names(&with_realm(value)),
+            ["live", "dev"],
+            "{value}"
+        );
     }
     assert_eq!(
-        names(&queue(&format!(r#"{{ "{REALM}": "$0" }}"#))),
+        offered_names(&queue(&format!(r#"{{ "{REALM}": "$0" }}"#))),
         ["live", "dev"]
     );
     assert_eq!(
-        chosen(&realm("\"li$0\""), "live"),
+        line_after_accepting(&with_realm("\"li$0\""), "live"),
         format!(r#"  tags = {{ "{REALM}" = "live" }}"#)
     );
     assert_eq!(
-        chosen(&realm("\"li$0x\""), "live"),
+        line_after_accepting(&with_realm("\"li$0x\""), "live"),
         format!(r#"  tags = {{ "{REALM}" = "live" }}"#)
     );
     assert_eq!(
-        chosen(&realm("\"li$0"), "live"),
+        line_after_accepting(&with_realm("\"li$0"), "live"),
         format!(r#"  tags = {{ "{REALM}" = "live" }}"#)
     );
     assert_eq!(
-        chosen(&realm("$0"), "live"),
+        line_after_accepting(&with_realm("$0"), "live"),
         format!(r#"  tags = {{ "{REALM}" = "live" }}"#)
     );
     // An unquoted word is the start of a reference, not a realm.
-    assert_eq!(names(&realm("li$0")), [""; 0]);
-    assert_eq!(names(&realm("local.li$0")), [""; 0]);
-    assert_eq!(names(&realm("\"${li$0}\"")), [""; 0]);
+    assert_eq!(offered_names(&with_realm("li$0")), [""; 0]);
+    assert_eq!(offered_names(&with_realm("local.li$0")), [""; 0]);
+    assert_eq!(offered_names(&with_realm("\"${li$0}\"")), [""; 0]);
     // Realms aren't offered for other tags, or in maps that are never used as tags.
-    assert_eq!(names(&queue(r#"{ "Name" = "$0" }"#)), [""; 0]);
+    assert_eq!(offered_names(&queue(r#"{ "Name" = "$0" }"#)), [""; 0]);
     assert_eq!(
-        names(&formatdoc! {r#"
+        offered_names(&formatdoc! {r#"
             locals {{
               x = {{ "{REALM}" = "$0" }}
             }}
         "#}),
         [""; 0]
     );
-    // The realm being typed isn't offered unless another stack uses it too.
-    let row = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
+    // Once the queue is in the state, the realm being typed would count as used. It is left out
+    // unless another stack uses it too, and then this stack adds to its count.
+    let instance = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
     let applied = |value: &str| {
-        let text = realm(value);
+        let text = with_realm(value);
         formatdoc! {"
             #- a/terraform.tfstate
-            {row}
+            {instance}
             #- a/main.tf
             {text}"}
     };
-    assert_eq!(names(&applied("\"deve$0\"")), ["live", "dev"]);
-    assert_eq!(names(&applied("\"dev$0\"")), ["dev", "live"]);
+    assert_eq!(offered_names(&applied("\"deve$0\"")), ["live", "dev"]);
+    assert_eq!(offered_names(&applied("\"dev$0\"")), ["dev", "live"]);
 }
 
 #[test]
 fn null_opt_out_is_offered_as_the_value_of_the_id_tag() {
+    // Setting the ID tag to `"null"` excludes a resource from duplicate and dependency detection.
     let id = |value: &str| format!(r#"{{ "{ID}" = {value} }}"#);
     for value in ["\"$0\"", "\"nu$0", "$0", "nu$0"] {
         let tags = id(value);
-        assert_eq!(names(&queue(&tags)), ["null"], "{value}");
-        let line = chosen(&queue(&tags), "null");
+        assert_eq!(offered_names(&queue(&tags)), ["null"], "{value}");
+        let line = line_after_accepting(&queue(&tags), "null");
         assert_eq!(
             line,
             format!(r#"  tags = {{ "{ID}" = "null" }}"#),
             "{value}"
         );
     }
-    let default = |tags: &str| {
+    // Tag values are completed in `default_tags` too.
+    let default_tags = |tags: &str| {
         formatdoc! {r#"
             provider "aws" {{
               default_tags {{
@@ -511,9 +532,9 @@ fn null_opt_out_is_offered_as_the_value_of_the_id_tag() {
             }}
         "#}
     };
-    assert_eq!(names(&default(&id("\"$0\""))), ["null"]);
+    assert_eq!(offered_names(&default_tags(&id("\"$0\""))), ["null"]);
     assert_eq!(
-        names(&default(&format!(r#"{{ "{REALM}" = "$0" }}"#))),
+        offered_names(&default_tags(&format!(r#"{{ "{REALM}" = "$0" }}"#))),
         ["live", "dev"]
     );
 }
@@ -547,22 +568,24 @@ fn every_prefix_of_a_tag_is_completed_even_with_unclosed_quotes_and_brackets() {
         // Cycle through the endings instead of trying every combination.
         let mut after = after.iter().cycle();
         for quote in ["", "\""] {
+            // An unquoted key can't continue past the colon.
             let longest = if quote.is_empty() { "gantrycd" } else { REALM };
             for length in 0..=longest.len() {
                 let after = after.next().unwrap();
                 let text = format!("{before}{quote}{}$0{after}", &REALM[..length]);
-                let names = names(&text);
+                let offered = offered_names(&text);
                 assert!(
-                    names.iter().any(|label| label == REALM),
-                    "{text}: {names:?}"
+                    offered.iter().any(|label| label == REALM),
+                    "{text}: {offered:?}"
                 );
+                // The ID key is a prefix of the realm key, so both match until it is exceeded.
                 let count = if length > ID.len() { 1 } else { 2 };
-                assert_eq!(names.len(), count, "{text}");
+                assert_eq!(offered.len(), count, "{text}");
             }
         }
         for (value, after) in ["", "l", "li", "liv"].iter().zip(after) {
             let text = format!("{before}\"{REALM}\" = \"{value}$0{after}");
-            assert_eq!(names(&text), ["live", "dev"], "{text}");
+            assert_eq!(offered_names(&text), ["live", "dev"], "{text}");
         }
     }
 }

@@ -1,7 +1,10 @@
 //! Tests for hovering over a name in the code to see its value, without revealing secrets.
 //!
-//! A hover has a line per value, such as `"dev" in a`, where `a` is the stack. The fixtures use
-//! `hunter2` for every secret, and `x_y` as an arbitrary resource type.
+//! A hover has a line per value, such as `"dev" in a`, where `a` is the stack. An instance key may
+//! follow, as in `in a ["x"]`, and `${…}` stands for an unknown part of a string.
+//!
+//! In a fixture, `#- PATH` starts a file. Every secret is `hunter2`, and `x_y` is an arbitrary
+//! resource type. An empty `.terraform.lock.hcl` marks its directory as a stack.
 
 use gantrycd_support::fixture;
 use indoc::{formatdoc, indoc};
@@ -21,12 +24,18 @@ fn hover(text: &str, at: &str) -> String {
 /// string expects no hover at all.
 #[track_caller]
 fn check(text: &str, expected: &[(&str, &str)]) {
-    let hovers = expected
-        .iter()
-        .map(|(at, part)| (at, part, hover(text, at)));
-    let wrong = hovers
-        .filter(|(_, part, hover)| !hover.contains(**part) || part.is_empty() != hover.is_empty());
-    let wrong = Vec::from_iter(wrong);
+    let mut wrong = Vec::new();
+    for (at, fragment) in expected {
+        let hover = hover(text, at);
+        let is_right = if fragment.is_empty() {
+            hover.is_empty()
+        } else {
+            hover.contains(fragment)
+        };
+        if !is_right {
+            wrong.push((at, fragment, hover));
+        }
+    }
     assert!(wrong.is_empty(), "{wrong:#?}");
 }
 
@@ -56,6 +65,8 @@ fn hover_in_a_shared_module_lists_each_distinct_value() {
         variable "stage" {}
         locals { bucket = "shop-${var.stage}" }
     "#});
+    // Five stacks call the module. Each has an optional default for `env` and an optional value in
+    // `terraform.tfvars`.
     for (stack, default, value) in [
         ("a", "", "dev"),
         ("b", "", "dev"),
@@ -89,6 +100,7 @@ fn hover_in_a_shared_module_lists_each_distinct_value() {
             ("var.stage", "\nunknown in e: [var.env]"),
             ("env = \"prod", "var.env\n\"prod\" in c, from"),
             ("stage = ", "stage\n\"dev\" in a, from"),
+            // Literal text has no hover.
             ("shop-", ""),
         ],
     );
@@ -138,9 +150,11 @@ fn hover_shows_the_value_for_each_instance() {
             ),
             ("Team", "tags.Team\n\"SHOP\" in a"),
             ("port", "\n30 in a [\"y\"]"),
+            // `override.tf` sets `local.size` to 2.
             ("loop", "[3] in a"),
             ("size", "2 in a, from [override.tf]"),
             ("title", "no instances in a"),
+            // The list of 30 instances is cut short.
             (
                 "number",
                 "and 10 more values\nSome stacks or instances weren't evaluated.",
@@ -150,6 +164,7 @@ fn hover_shows_the_value_for_each_instance() {
                 "because [override.tf](a/override.tf:2) overrides it",
             ),
             ("0]", "each.value[0]\n1 in a"),
+            // A `for` variable has no single value, and `depends_on` has none at all.
             ("item.a", ""),
             ("depends_on", ""),
         ],
@@ -158,6 +173,8 @@ fn hover_shows_the_value_for_each_instance() {
 
 #[test]
 fn no_hover_reveals_a_secret() {
+    // The secrets are recognizable by `sensitive`, by `ephemeral`, by a name such as `password`, or
+    // by their content. The locals `a` to `e` derive other values from them.
     let text = indoc! {r#"
         #- a/main.tf
         variable "marked" {
@@ -212,6 +229,7 @@ fn no_hover_reveals_a_secret() {
     check(
         text,
         &[
+            // The name of a secret isn't secret, and neither is the rest of an object.
             ("secret_name", "\"visible\" in a"),
             ("\"brief", "sensitive in a"),
             (
@@ -232,6 +250,7 @@ fn long_value_is_truncated_and_markdown_in_it_is_escaped() {
         .unwrap()
     };
     assert!(hover(r#""`\n![x](y)""#).contains(r#"`` "`\n![x](y)" `` in"#));
+    // The value is cut after 200 characters, including its opening quote.
     let long = hover(&format!("\"{}\"", "é".repeat(500)));
     assert!(
         long.contains(&format!("`\"{}…` in", "é".repeat(199))),
@@ -259,6 +278,7 @@ fn long_values_are_abbreviated_to_the_parts_that_differ() {
             ("list", r#"xx", 1] in a [1]"#),
         ],
     );
+    // Unlike a hover, the command line's report shows the whole value.
     let snapshot = fixture::Fixture::new(&text).snapshot();
     let report = gantrycd_views::report::ValueReport::find(&snapshot, "local.whole", None).unwrap();
     assert!(report.to_text().contains(&long) && report.to_json().to_string().contains(&long));
@@ -293,6 +313,7 @@ fn hover_explains_why_a_value_is_unknown_or_uncertain() {
             ("missing", "unknown in a: [file(…)]"),
             ("partly", r#""logs-${…}-7%" in a: [var.unset]"#),
             ("padded", r#""logs-${…}" in a: [var.unset]"#),
+            // The provider might normalize the name, so the value is only what was configured.
             ("domain", "; as configured"),
             ("user", "unknown in unit: [get_env(…)]"),
         ],
@@ -344,7 +365,7 @@ fn hover_in_terragrunt_files_shows_the_value_for_each_unit() {
 }
 
 #[test]
-fn hover_on_references_module_calls_and_outputs_names_the_objects_behind_them() {
+fn hover_names_the_objects_behind_references_and_outputs() {
     let text = indoc! {r#"
         #- m/main.tf
         resource "aws_iam_role" "ci" {}
@@ -391,6 +412,9 @@ fn hover_on_references_module_calls_and_outputs_names_the_objects_behind_them() 
 
 /// Stack `net` outputs its VPC's ID, which `web` reads through `terraform_remote_state` and `app`
 /// through a Terragrunt dependency.
+///
+/// In the state, each line is an output or a resource instance. `.id=` sets the attribute `id`, and
+/// `untaggable` omits the tag attributes.
 const NETWORK: &str = indoc! {r#"
     #- m/main.tf
     variable "create" { default = true }
@@ -453,15 +477,19 @@ fn id_from_state_is_shown_in_the_owning_stack_and_in_its_readers() {
             ("output \"vpc", &recorded),
             ("output \"id", &recorded),
             ("vpc_id = try", &recorded),
+            // Module `far` isn't installed, but the state has the output's value.
             ("output \"unread", "role/far\" in net; taken from the state"),
             ("network = dep", &format!("{id} in app")),
             ("vpc_id = var", &format!("{id} in app")),
+            // The subnet hasn't been created yet.
             (
                 "fresh",
                 "unknown in net: [aws_subnet.new.id](m/main.tf:12) is known only to the provider",
             ),
+            // The ID of a `random_string` is the secret itself, so it isn't shown.
             ("random =", "unknown in net"),
             ("joined", "in web: [var.unset]"),
+            // An output that isn't an object's ID isn't taken from the state.
             ("range", "comes from another stack's state"),
         ],
     );
@@ -469,11 +497,14 @@ fn id_from_state_is_shown_in_the_owning_stack_and_in_its_readers() {
         hover(NETWORK, "selected"),
         format!("local.selected\n{id} in web")
     );
+    // Nothing supplies `owner_id`, so the hover must not name a source for it.
     assert!(!hover(NETWORK, "owner ").contains(", from"));
 }
 
 #[test]
 fn value_that_flows_into_a_sensitive_variable_is_hidden_where_it_is_defined() {
+    // Each `hunter2` looks harmless where it is written, but reaches the sensitive variable
+    // `hidden` or a sensitive output by a different route.
     let text = indoc! {r#"
         #- inner/main.tf
         variable "hidden" { sensitive = true }
@@ -530,6 +561,7 @@ fn value_that_flows_into_a_sensitive_variable_is_hidden_where_it_is_defined() {
     check(
         text,
         &[
+            // The values around the secrets stay visible.
             ("name = ", "\"shop-prod\" in a"),
             ("config ", r#"{ size = "small", word = sensitive } in a"#),
             ("by_key ", r#"size = "large""#),
@@ -540,7 +572,9 @@ fn value_that_flows_into_a_sensitive_variable_is_hidden_where_it_is_defined() {
 }
 
 #[test]
-fn argument_marked_sensitive_by_its_provider_is_hidden_along_with_its_sources() {
+fn hover_hides_values_that_flow_into_an_argument_the_provider_marks_sensitive() {
+    // The providers mark an SSM parameter's `value`, Helm's `set_sensitive` and a connection string
+    // as sensitive. `command` and `headers` are recognized by their wording.
     let text = indoc! {r#"
         #- a/main.tf
         variable "word" {}
@@ -576,5 +610,6 @@ fn argument_marked_sensitive_by_its_provider_is_hidden_along_with_its_sources() 
         resource "aws_ssm_parameter" "p" { value = var.text }
     "#};
     assert_hides_secret(text);
+    // `var.stage` also reaches a parameter, but a bucket name built from it stays visible.
     check(text, &[("bucket =", "shop-dev"), ("copy", "sensitive")]);
 }

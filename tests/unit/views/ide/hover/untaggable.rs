@@ -1,5 +1,7 @@
-//! Tests for hovering over a gantrycd tag on a resource type that can't carry it. `$0` marks the
-//! cursor.
+//! Tests for hovering over a gantrycd tag on a resource type that can't carry it.
+//!
+//! The tag `"gantrycd:resource-identity" = "null"` normally excludes a resource from duplicate
+//! detection. In a fixture, `#- PATH` starts a file, and `$0` marks the cursor.
 
 use gantrycd_support::fixture::hover;
 use indoc::indoc;
@@ -16,6 +18,7 @@ fn hover_explains_why_the_tag_has_no_effect() {
         hover(in_map).unwrap(),
         "This tag has no effect: `aws_kms_alias` doesn't support tags (hashicorp/aws 6.61.0)."
     );
+    // gantrycd only reads tags from a map, not from `tag` blocks.
     let in_block = indoc! {r#"
         #- main.tf
         resource "aws_autoscaling_group" "g" {
@@ -34,6 +37,7 @@ fn hover_explains_why_the_tag_has_no_effect() {
 
 #[test]
 fn tag_shared_with_a_taggable_resource_is_described_as_effective() {
+    // The alias can't have tags, but the queue can.
     let text = indoc! {r#"
         #- main.tf
         locals {

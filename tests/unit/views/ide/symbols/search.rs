@@ -1,4 +1,7 @@
 //! Tests the optimized workspace symbol search by comparing it with a naive implementation.
+//!
+//! The search looks for the query in each resource's address, ID and realm (a tag that tells apart
+//! objects with equal IDs). Results are ordered by the kind of match, then by the field's length.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_support::fixture::Fixture;
@@ -9,9 +12,11 @@ use gantrycd_views::internals::{SearchHit, search};
 /// The workspace has more than [`MAX_SYMBOLS`] matches, so the search has to keep the best ones.
 #[test]
 fn search_returns_the_same_results_as_a_naive_scan() {
+    // These contain `abc` as a whole, a prefix, a word or a substring, or not at all.
     let names = [
         "abc", "xabc", "x-abc", "abcabc", "ab", "zz-abc-1", "aabc", "q",
     ];
+    // Build 12 state files with 600 queues each, one per line: `ADDRESS id=ID [realm=REALM]`.
     let mut text = String::new();
     for stack in 0..12 {
         text += &format!("#- s{stack:02}/only.tfstate\n");
@@ -27,7 +32,7 @@ fn search_returns_the_same_results_as_a_naive_scan() {
     }
     let fixture = Fixture::new(&text);
     let snapshot = fixture.snapshot();
-    // With one thread, the cutoff from one stack's results is reliably applied to the next stack.
+    // A single thread always scans the stacks in the same order, which makes failures repeatable.
     let one_thread = rayon::ThreadPoolBuilder::new()
         .num_threads(1)
         .build()
@@ -45,35 +50,40 @@ fn search_returns_the_same_results_as_a_naive_scan() {
         "nothing",
     ] {
         let found = one_thread.install(|| search(&snapshot, query, &|| false));
-        assert_eq!(found, simple_scan(&snapshot, query), "{query}");
+        assert_eq!(found, naive_scan(&snapshot, query), "{query}");
     }
 }
 
 /// Ranks every occurrence of `query` in each resource's address, ID and realm, and returns the best
 /// [`MAX_SYMBOLS`] resources.
-fn simple_scan(snapshot: &Snapshot, query: &str) -> Vec<SearchHit> {
+fn naive_scan(snapshot: &Snapshot, query: &str) -> Vec<SearchHit> {
     let mut all = Vec::new();
     for (stack, stack_data) in snapshot.stacks.plan_all().enumerate() {
+        // A row is a resource instance in the state.
         for (row, resolved) in stack_data.rows.unpack_all().iter_enumerated() {
-            let (address, claim) = (
-                stack_data.address(row).to_string(),
-                resolved.recorded_claim().unwrap(),
-            );
-            let realm = claim.realm.as_ref().map_or("", |it| it.as_str());
-            let fields = [&*address, &claim.id, realm].into_iter().enumerate();
-            let ranks = fields.flat_map(|(number, field)| {
-                let at = (0..field.len()).filter(move |start| field[*start..].starts_with(query));
-                at.filter_map(move |at| {
-                    let before = field[..at].chars().next_back();
-                    let how = match before {
-                        None if field == query && number == 0 => SymbolMatch::Address,
-                        None if field == query && number == 1 => SymbolMatch::Id,
+            let address = stack_data.address(row).to_string();
+            let identity = resolved.recorded_claim().unwrap();
+            let realm = identity.realm.as_ref().map_or("", |it| it.as_str());
+            // Each field, with the kind of match that results if it equals the query.
+            let fields = [
+                (&*address, SymbolMatch::Address),
+                (&*identity.id, SymbolMatch::Id),
+                (realm, SymbolMatch::Start),
+            ];
+            let ranks = fields.into_iter().flat_map(|(field, exact_match)| {
+                let starts =
+                    (0..field.len()).filter(move |start| field[*start..].starts_with(query));
+                starts.filter_map(move |start| {
+                    let previous_character = field[..start].chars().next_back();
+                    let kind = match previous_character {
+                        None if field == query => exact_match,
                         None => SymbolMatch::Start,
+                        // A short query only matches as a prefix.
                         _ if query.len() < 3 => return None,
                         Some(letter) if letter.is_alphanumeric() => SymbolMatch::Substring,
                         Some(_) => SymbolMatch::Word,
                     };
-                    Some((how, field.len() as u32))
+                    Some((kind, field.len() as u32))
                 })
             });
             let (stack, row) = (stack as u32, Some(row));

@@ -1,4 +1,11 @@
 //! Builds configurations for a resource type from its schema, using made-up argument values.
+//!
+//! The probe has the real provider plan these configurations, to learn which arguments force
+//! replacement. A *trial* plans one change of an argument from one value to another. *Hints* come
+//! from `hints.json`, and include *seeds*: extra arguments without which a type can't be planned.
+//!
+//! Arguments and blocks are identified by dotted paths without indexes, such as `rule.type`. A
+//! `block` parameter is such a path, and is empty for the resource's top level.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -21,6 +28,7 @@ pub struct Argument {
     pub kind: Kind,
     pub is_required: bool,
     pub is_computed: bool,
+    /// Whether the provider only accepts a fixed set of values.
     pub is_enumeration: bool,
     /// The values to try, of which there are at least two.
     pub values: Vec<Json>,
@@ -63,15 +71,15 @@ pub struct Configs<'a> {
     pub hints: &'a Hints,
     pub type_hints: TypeHints,
     /// What validation errors have revealed about each argument's allowed values, by path.
-    demands: BTreeMap<String, Demand>,
+    constraints: BTreeMap<String, Constraint>,
 }
 
 /// What the provider's validation requires of an argument.
-enum Demand {
+enum Constraint {
     /// One of these values.
     Enumeration(Vec<Json>),
     /// A string in a particular format, such as an ARN or JSON. Holds two examples.
-    Form([Json; 2]),
+    Format([Json; 2]),
 }
 
 impl<'a> Configs<'a> {
@@ -81,7 +89,7 @@ impl<'a> Configs<'a> {
             schema,
             hints,
             type_hints: hints.for_type(type_name),
-            demands: BTreeMap::new(),
+            constraints: BTreeMap::new(),
         }
     }
 
@@ -106,7 +114,7 @@ impl<'a> Configs<'a> {
     }
 
     pub fn is_enumeration(&self, path: &str) -> bool {
-        matches!(self.demands.get(path), Some(Demand::Enumeration(_)))
+        matches!(self.constraints.get(path), Some(Constraint::Enumeration(_)))
     }
 
     /// Returns the values to try for any attribute, including secrets and string maps. The result
@@ -124,13 +132,13 @@ impl<'a> Configs<'a> {
         }
     }
 
-    /// Chooses an argument's values from the type's hints, or else from validation errors, general
-    /// samples or made-up defaults, in that order.
+    /// Chooses an argument's values from the first source that has any: the type's hints,
+    /// validation errors, the samples that `hints.json` lists for all types, or made-up defaults.
     fn values(&self, path: &str, kind: Kind) -> Vec<Json> {
         let mut samples = self.hints.samples.iter();
-        let elements = match (self.type_hints.values.get(path), self.demands.get(path)) {
-            (Some(values), _) | (None, Some(Demand::Enumeration(values))) => values.clone(),
-            (None, Some(Demand::Form(values))) => values.to_vec(),
+        let elements = match (self.type_hints.values.get(path), self.constraints.get(path)) {
+            (Some(values), _) | (None, Some(Constraint::Enumeration(values))) => values.clone(),
+            (None, Some(Constraint::Format(values))) => values.to_vec(),
             (None, None) => match kind.scalar {
                 Scalar::Switch => vec![json!(false), json!(true)],
                 Scalar::Number => vec![json!(1), json!(2), json!(100)],
@@ -156,9 +164,9 @@ impl<'a> Configs<'a> {
         let Some((path, scalar)) = argument else {
             return false;
         };
-        match parse_demand(&text, scalar) {
-            Some(demand) if !self.demands.contains_key(&path) => {
-                self.demands.insert(path, demand);
+        match parse_constraint(&text, scalar) {
+            Some(constraint) if !self.constraints.contains_key(&path) => {
+                self.constraints.insert(path, constraint);
                 true
             }
             _ => false,
@@ -170,6 +178,7 @@ impl<'a> Configs<'a> {
     pub fn build(&self, block: &str, settings: &[(&str, &Json)]) -> Json {
         let mut config = self.required(self.schema, "");
         self.apply_seed(&mut config, "", &self.type_hints.seed);
+        // `with` holds the seeds that are only needed for a particular block or argument.
         for (path, seed) in &self.type_hints.with {
             if value::is_within(block, path) {
                 self.apply_seed(&mut config, "", seed);
@@ -180,6 +189,7 @@ impl<'a> Configs<'a> {
             if let Some(seed) = self.type_hints.with.get(*path)
                 && !content.is_null()
             {
+                // The seed may refer to the value being tried as `$value`.
                 let mut seed = seed.clone();
                 seed.values_mut()
                     .for_each(|it| value::substitute(it, "$value", content));
@@ -200,6 +210,7 @@ impl<'a> Configs<'a> {
         }
     }
 
+    /// Adds the nested block at `path` with its required arguments, unless it is already there.
     fn add_block(&self, object: &mut Json, path: &str) {
         if let Some(nested) = self.schema.nested(path)
             && value::is_empty(value::first(object, path))
@@ -241,8 +252,9 @@ impl<'a> Configs<'a> {
     }
 }
 
-/// Returns the paths that an error might refer to. The diagnostic's attribute path stops at a set
-/// of blocks, so the rest has to be parsed from the message.
+/// Returns the paths that an error might refer to. Terraform's protocol can't address an element of
+/// a set, so the diagnostic's own path stops at a set of blocks, and the rest has to be parsed from
+/// the message.
 fn paths_in_error(block: &str, error: &Diagnostic) -> Vec<String> {
     static PATH: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r#"expected "?([\w.]+)"? to be|Path: (.*)"#).unwrap());
@@ -253,6 +265,7 @@ fn paths_in_error(block: &str, error: &Diagnostic) -> Vec<String> {
         && let Some(path) = found.get(1).or(found.get(2))
     {
         let path = without_indexes(path.as_str());
+        // The path in the message may be relative to the block or to the resource.
         paths.extend(is_in_block.then(|| value::join(block, &path)));
         paths.push(path);
     }
@@ -271,7 +284,7 @@ fn without_indexes(path: &str) -> String {
 }
 
 /// Extracts the allowed values or the required format from a validation error's message.
-fn parse_demand(error: &str, scalar: Scalar) -> Option<Demand> {
+fn parse_constraint(error: &str, scalar: Scalar) -> Option<Constraint> {
     static LIST: LazyLock<Regex> =
         LazyLock::new(|| Regex::new(r"(?is)(?:one of|valid values(?: are)?):? \[(.*?)\]").unwrap());
     static ITEM: LazyLock<Regex> = LazyLock::new(|| Regex::new(r#""[^"]*"|[^\s,]+"#).unwrap());
@@ -283,25 +296,25 @@ fn parse_demand(error: &str, scalar: Scalar) -> Option<Demand> {
         // Some lists are printed from a Go map, so their order is random.
         items.sort_by_key(|item| (item.to_lowercase(), *item));
         items.dedup_by_key(|item| item.to_lowercase());
-        let (mut values, other): (Vec<Json>, _) = match scalar {
+        let (mut values, fallback): (Vec<Json>, _) = match scalar {
             Scalar::Text => (items.into_iter().map(Json::from).collect(), json!(TEXTS[1])),
             Scalar::Number => (items.iter().flat_map(|it| it.parse()).collect(), json!(99)),
             Scalar::Switch => return None,
         };
         // A trial needs two values. Most types will plan a value even if it isn't allowed.
         if values.len() == 1 {
-            values.push(other);
+            values.push(fallback);
         }
-        (!values.is_empty()).then_some(Demand::Enumeration(values))
+        (!values.is_empty()).then_some(Constraint::Enumeration(values))
     } else if error.contains("cannot be parsed as an ARN") {
         let arn = |name| json!(format!("arn:aws:iam::111122223333:role/{name}"));
-        Some(Demand::Form(TEXTS.map(arn)))
+        Some(Constraint::Format(TEXTS.map(arn)))
     } else if error.contains("not valid JSON") {
         let document = |name| json!(json!({ "Id": name }).to_string());
-        Some(Demand::Form(TEXTS.map(document)))
+        Some(Constraint::Format(TEXTS.map(document)))
     } else if error.contains("valid RFC3339") {
         let times = ["2030-01-01T00:00:00Z", "2031-01-01T00:00:00Z"];
-        Some(Demand::Form(times.map(Json::from)))
+        Some(Constraint::Format(times.map(Json::from)))
     } else {
         None
     }

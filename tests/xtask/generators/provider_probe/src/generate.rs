@@ -1,5 +1,8 @@
-//! Generates a provider's `replaces.json` by probing its resource types, reusing saved results
-//! where possible.
+//! Generates a provider's `replaces.json`, the table of arguments that force replacement.
+//!
+//! Each resource type is *probed*: the real provider plans changes to its arguments, helped by the
+//! hints in `hints.json`. That is slow, so each type's result, its [`Answer`], is cached on disk. A
+//! type that can't be probed is *unanswered*.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -19,13 +22,17 @@ use crate::table;
 pub struct Answer {
     /// The hints that were used. The result is stale once they change.
     hints: TypeHints,
+    /// The arguments that can force replacement, or why the type couldn't be probed.
     pub arguments: Result<Arguments, String>,
 }
 
-/// Probes every type of the provider `name`, and returns the contents of its `replaces.json`. Raw
-/// results are cached in the directory `answers`.
+/// Probes every type of the provider `name`, and returns the contents of its `replaces.json`.
+///
+/// `programs` is the directory into which `.ci/install-programs` put the providers, and `answers`
+/// is the cache directory.
 pub fn generate(name: &str, programs: &Path, answers: &Path) -> Result<String> {
     let hints = Hints::read()?;
+    // The lists are files in `.ci` that pin the current and the previous major version.
     let package = Package::find(programs, name, &["versions", "provider-versions"])?;
     let previous = Package::find(programs, name, &["previous-provider-versions"])?;
     let answers = answers.join(format!("{name}-{}", package.version));
@@ -48,6 +55,8 @@ pub fn generate(name: &str, programs: &Path, answers: &Path) -> Result<String> {
     let unanswered = Vec::from_iter(failures.keys().map(String::as_str));
     check_unanswered(name, &unanswered, &hints)?;
 
+    // State written by the previous major version holds that version's defaults. Where they differ,
+    // an argument that was never set would look as if it had been removed.
     let mut previous = Provider::start(previous)?;
     for (type_name, arguments) in &mut types {
         probe::compare_defaults(&mut previous, type_name, &hints, arguments)
@@ -92,17 +101,18 @@ pub fn check_hints(provider: &Provider, hints: &Hints) -> Result<()> {
     Ok(())
 }
 
-/// Fails if a type in `types.json` couldn't be probed and its hints don't say why.
+/// Fails if a type that gantrycd-ls has rules for, in `types.json`, couldn't be probed and its
+/// hints don't say why.
 pub fn check_unanswered(provider: &str, unanswered: &[&str], hints: &Hints) -> Result<()> {
-    let rows = fs::read(table::path(provider).with_file_name("types.json"))?;
-    let rows: Json = serde_json::from_slice(&rows)?;
-    let mut missing = unanswered.to_vec();
-    missing.retain(|name| {
-        rows["types"].get(name).is_some() && hints.for_type(name).unanswered.is_none()
+    let rules = fs::read(table::path(provider).with_file_name("types.json"))?;
+    let rules: Json = serde_json::from_slice(&rules)?;
+    let mut unexplained = unanswered.to_vec();
+    unexplained.retain(|name| {
+        rules["types"].get(name).is_some() && hints.for_type(name).unanswered.is_none()
     });
     ensure!(
-        missing.is_empty(),
-        "{missing:?} have a row in types.json, but no answer. \
+        unexplained.is_empty(),
+        "{unexplained:?} have a row in types.json, but no answer. \
          Give each a `seed` in hints.json, or the reason as `unanswered`"
     );
     Ok(())

@@ -1,5 +1,9 @@
 //! Reads `hints.json`, which supplies what the probe can't work out by itself: sample values,
 //! starting configurations (seeds) and exceptions.
+//!
+//! The probe learns which arguments force replacement by having a real provider plan changes to
+//! them. Each such plan is a *trial*, and the results go into `replaces.json`. Arguments are
+//! identified by dotted paths, such as `rule.type`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -17,20 +21,24 @@ use crate::versions::Effect;
 /// required arguments are filled in automatically.
 pub type Seed = Map<String, Json>;
 
+/// The contents of `hints.json`.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Hints {
     /// Values to try for string arguments. The first matching rule wins.
     pub samples: Vec<Samples>,
+    /// Pairs of strings to try, in case the provider suppresses the difference between them.
     pub spellings: Vec<Spelling>,
-    /// For each trait in `replaces.json`, the arguments that have it even though no trial shows it.
+    /// Flags, such as `ignorable` or `computed`, to give to arguments in `replaces.json` even
+    /// though no trial shows them. The key is the flag's name.
     pub traits: BTreeMap<String, Vec<Exception>>,
     /// Behavior changes in provider versions that we can't install, and therefore can't probe.
     pub releases: Vec<Release>,
     pub secrets: Secrets,
-    /// The arguments for which a rule in `src/identity/providers` may contradict the pinned
-    /// provider.
+    /// The arguments for which a rule in `src/identity/providers` may disagree with the real
+    /// provider about replacement, without failing `provider-probe --keys`.
     pub keys: Vec<Exception>,
+    /// The hints for individual resource types, by type name.
     pub types: BTreeMap<String, TypeHints>,
 }
 
@@ -57,6 +65,7 @@ impl Pattern {
     }
 }
 
+/// The values to try for all arguments that match a pattern.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Samples {
@@ -123,7 +132,8 @@ pub struct TypeHints {
     pub with: BTreeMap<String, Seed>,
     /// The values to try for an argument. For a list, these are single elements.
     pub values: BTreeMap<String, Vec<Json>>,
-    /// Arguments to mark as `may` regardless of the trials, each with the reason.
+    /// Arguments to mark as `may`, meaning that they only sometimes force replacement, whatever the
+    /// trials show. Maps each path to the reason.
     pub may: BTreeMap<String, String>,
     /// Limits probing to these arguments, for when the others are too slow or need too many seeds.
     pub only: Vec<String>,
@@ -137,12 +147,13 @@ impl Hints {
         serde_json::from_slice(&fs::read(&path)?).with_context(|| format!("cannot read {path:?}"))
     }
 
-    /// Whether the hints give the trait `name` to an argument.
+    /// Whether [`Self::traits`] gives the flag `name` to the argument at `path`.
     pub fn adds_trait(&self, name: &str, type_name: &str, path: &str) -> bool {
         let mut exceptions = self.traits.get(name).into_iter().flatten();
         exceptions.any(|it| it.arguments.matches(type_name, path))
     }
 
+    /// Lists the provider versions in which changing this argument took on a new effect.
     pub fn effects_by_version(&self, type_name: &str, path: &str) -> Vec<(&String, Effect)> {
         let releases = self.releases.iter();
         let own = releases.filter(|it| it.arguments.matches(type_name, path));
@@ -169,6 +180,7 @@ impl TypeHints {
     }
 }
 
+/// Appends the path of every argument and nested block in `seed`, which is located at `block`.
 fn collect_paths(seed: &Seed, block: &str, paths: &mut Vec<String>) {
     for (name, content) in seed {
         let path = value::join(block, name);

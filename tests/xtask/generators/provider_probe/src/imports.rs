@@ -1,5 +1,10 @@
-//! Generates `imports.json`, which lists the arguments that an import doesn't read and that would
-//! therefore make the next apply replace the object or overwrite a secret or data.
+//! Generates `imports.json`, which lists the arguments that `terraform import` leaves out of the
+//! state. The next apply sees such an *unread* argument as changed, and may replace the object or
+//! overwrite a secret or data.
+//!
+//! The evidence comes from the provider's source code and acceptance tests, from recordings of real
+//! imports and from `import_hints.json`. The real provider then plans each case to show its effect.
+//! The file has one [`Line`] per resource type.
 
 mod acceptance;
 mod checkout;
@@ -33,14 +38,18 @@ use line::{Line, LineBuilder};
 /// The recorded effects of real imports, which `cargo xtask record_the_imports` writes.
 const RECORDING: &str = "tests/data/recordings/import_effects.json";
 
+/// Returns the location of a provider's `imports.json`.
 pub fn path(provider: &str) -> PathBuf {
     table::path(provider).with_file_name("imports.json")
 }
 
-/// Returns the contents of a provider's `imports.json`, and prints the evidence for each argument
-/// that an import doesn't read.
+/// Returns the contents of `imports.json` for the provider `name`, and prints the evidence for each
+/// unread argument.
+///
+/// `programs` is the directory of installed providers, and `sources` holds their Git checkouts.
 pub fn generate(name: &str, programs: &Path, sources: &Path) -> Result<String> {
     let (hints, import_hints) = (Hints::read()?, ImportHints::read()?);
+    // The lists are files in `.ci` that pin the provider's version.
     let package = Package::find(programs, name, &["versions", "provider-versions"])?;
     let root = sources.join(format!("terraform-provider-{name}"));
     let checkout = Checkout::read(&root).with_context(|| format!("cannot read {root:?}"))?;
@@ -49,8 +58,8 @@ pub fn generate(name: &str, programs: &Path, sources: &Path) -> Result<String> {
         let version = &checkout.version;
         eprintln!("{root:?} has the version {version}, so its source alone proves nothing");
     }
-    let runs: BTreeMap<String, Runs> = read_json(&crate::in_repository(RECORDING))?;
-    let replacing: Json = read_json(&table::path(name))?;
+    let recorded_imports: BTreeMap<String, Runs> = read_json(&crate::in_repository(RECORDING))?;
+    let replaces_table: Json = read_json(&table::path(name))?;
 
     let mut provider = Provider::start(package.clone())?;
     let mut lines = BTreeMap::new();
@@ -60,30 +69,32 @@ pub fn generate(name: &str, programs: &Path, sources: &Path) -> Result<String> {
             type_name: &type_name,
             schema: &schema,
             hints: &import_hints,
-            runs: runs.get(&type_name),
+            runs: recorded_imports.get(&type_name),
             code: checkout.code.get(&type_name),
             tests: checkout.tests.get(&type_name),
             is_current,
         };
         let planner = Planner::new(&mut provider, Configs::new(&type_name, &schema, &hints));
-        let mut line = LineBuilder::build(&evidence, planner, &replacing["types"][&type_name])
+        let mut line = LineBuilder::build(&evidence, planner, &replaces_table["types"][&type_name])
             .with_context(|| format!("cannot plan {type_name}"))?;
+        // Record the first version that can import the type, from the hints or else the changelog.
         let since = import_hints.since.get(&type_name).map(|it| &it.version);
         let since = since.or(checkout.first_imports.get(&type_name));
         line.since = since.filter(|it| is_recent(name, it)).cloned();
         lines.insert(type_name, line);
     }
-    report_unused_hints(name, &import_hints, &lines)?;
+    check_hints_are_used(name, &import_hints, &lines)?;
 
-    let mut texts = vec![format!("\"version\":{}", json!(package.version))];
+    // Write one type per line to keep diffs readable, and omit types with nothing to report.
+    let mut entries = vec![format!("\"version\":{}", json!(package.version))];
     for (type_name, line) in lines.iter().filter(|it| !line::is_default(it.1)) {
-        texts.push(format!(
+        entries.push(format!(
             "{}:{}",
             json!(type_name),
             serde_json::to_string(line)?
         ));
     }
-    Ok(format!("{{\n{}\n}}\n", texts.join(",\n")))
+    Ok(format!("{{\n{}\n}}\n", entries.join(",\n")))
 }
 
 fn read_json<T: DeserializeOwned>(path: &Path) -> Result<T> {
@@ -91,7 +102,8 @@ fn read_json<T: DeserializeOwned>(path: &Path) -> Result<T> {
     read().with_context(|| format!("cannot read {path:?}"))
 }
 
-/// Whether `version` is newer than the oldest provider version that the tables cover.
+/// Whether `version` is newer than the oldest provider version that the tables cover: 3.0.0 for
+/// Azure, and 4.0.0 for the others.
 fn is_recent(provider: &str, version: &str) -> bool {
     let oldest = if provider == "azurerm" { 3 } else { 4 };
     let numbers = version.split('.').map_while(|it| it.parse::<u32>().ok());
@@ -100,7 +112,7 @@ fn is_recent(provider: &str, version: &str) -> bool {
 
 /// Fails if an `unread` hint had no effect, which means that it is misspelled or the provider has
 /// changed.
-fn report_unused_hints(
+fn check_hints_are_used(
     name: &str,
     hints: &ImportHints,
     lines: &BTreeMap<String, Line>,
@@ -116,7 +128,7 @@ fn report_unused_hints(
     let unused = Vec::from_iter(unused);
     ensure!(
         unused.is_empty(),
-        "import_hints.json has {unused:?}, but no plan shows a harm"
+        "import_hints.json has {unused:?}, but no plan shows any effect"
     );
     Ok(())
 }

@@ -1,5 +1,21 @@
 //! Finds out which arguments a provider's acceptance tests verify or skip after an import. Those
 //! tests import real objects and compare the result with the state from creating them.
+//!
+//! A skipped argument suggests that `terraform import` doesn't read it. The Go source is searched
+//! as text, for steps like these, which verify what `testAccConfig` sets except for `password`:
+//!
+//! ```go
+//! {
+//!     Config: testAccConfig(name),
+//! },
+//! {
+//!     ResourceName:            "aws_db_instance.test",
+//!     ImportStateVerify:       true,
+//!     ImportStateVerifyIgnore: []string{"password"},
+//! },
+//! ```
+//!
+//! Arguments are identified by dotted paths without indexes, such as `disk.size`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,6 +43,7 @@ pub fn read(package: &GoPackage) -> BTreeMap<String, ImportTests> {
     types
 }
 
+/// Adds the paths that one test function verifies or skips to `types`.
 fn read_test<'a>(
     package: &GoPackage<'a>,
     test: &Function<'a>,
@@ -38,6 +55,7 @@ fn read_test<'a>(
         if imports.is_empty() {
             continue;
         }
+        // The HCL is in the function that `Config:` calls, or in the helpers that it calls in turn.
         let call = step.lines().next().unwrap_or_default();
         let configs = package.reach(call, test.file, |it| it.file.ends_with("_test.go"));
         for (address, skipped) in imports {
@@ -55,8 +73,10 @@ fn read_test<'a>(
     }
 }
 
-/// Returns the resource address of each import in `step`, with the paths that it skips.
+/// Returns the resource address of each import in `step`, with the paths that it skips. `step` is
+/// the test's source from one `Config:` to the next.
 fn find_imports(package: &GoPackage, test: &Function, step: &str) -> Vec<(String, Vec<String>)> {
+    // Extracts the paths from Go string literals, ignoring comments.
     let paths = |list: &str| {
         let code = list.lines().flat_map(|line| line.split("//").next());
         Vec::from_iter(code.flat_map(go::literals).map(go::without_indexes))
@@ -76,6 +96,7 @@ fn find_imports(package: &GoPackage, test: &Function, step: &str) -> Vec<(String
             imports.push((address.clone(), paths(list)));
         }
     }
+    // The standard form, as shown in the module docs.
     for fields in step.split("\tResourceName:").skip(1) {
         if !fields.contains("ImportStateVerify:") {
             continue;
@@ -84,6 +105,7 @@ fn find_imports(package: &GoPackage, test: &Function, step: &str) -> Vec<(String
             Some((_, rest)) if rest.trim_start().starts_with("[]string{") => rest.split('}').next(),
             // We can't see into a variable, so ignore this import: it might skip any path.
             Some(_) => None,
+            // Nothing is skipped.
             None => Some(""),
         };
         imports.extend(address(first_expression(fields)).zip(list.map(paths)));
@@ -95,8 +117,8 @@ fn find_imports(package: &GoPackage, test: &Function, step: &str) -> Vec<(String
             && let Some(helper) = package.find(name, test.file)
             && let Some((_, fields)) = helper.text.split_once("\tResourceName:")
         {
-            let own = go::literals(first_expression(fields)).next();
-            let address = own
+            let address_in_helper = go::literals(first_expression(fields)).next();
+            let address = address_in_helper
                 .map(str::to_owned)
                 .or(address(first_expression(arguments)));
             imports.extend(address.zip(Some([paths(helper.text), paths(line)].concat())));
@@ -105,6 +127,7 @@ fn find_imports(package: &GoPackage, test: &Function, step: &str) -> Vec<(String
     imports
 }
 
+/// Returns Go code up to the first comma or closing parenthesis.
 fn first_expression(code: &str) -> &str {
     code.split([',', ')']).next().unwrap_or_default().trim()
 }
@@ -112,18 +135,19 @@ fn first_expression(code: &str) -> &str {
 /// Lists the paths of the arguments and blocks that a resource's body sets, up to its closing
 /// brace.
 fn written_paths(body: &str) -> Vec<String> {
-    let (mut paths, mut open) = (Vec::new(), Vec::new());
+    let (mut paths, mut open_blocks) = (Vec::new(), Vec::new());
     for line in body.lines().map(str::trim) {
         let name = line.split([' ', '=', '\t']).next().unwrap_or_default();
-        if line.starts_with('}') && open.pop().is_none() {
+        if line.starts_with('}') && open_blocks.pop().is_none() {
             break;
         }
+        // An empty value would match after an import even if the argument wasn't read.
         let is_unset = ["= null", "= \"\"", "= []", "= false"].map(|it| line.ends_with(it));
         if name.starts_with(|it: char| it.is_ascii_lowercase()) && !is_unset.contains(&true) {
-            paths.push(value::join(&open.join("."), name));
+            paths.push(value::join(&open_blocks.join("."), name));
         }
         if line.ends_with('{') {
-            open.push(name);
+            open_blocks.push(name);
         }
     }
     paths
