@@ -265,7 +265,7 @@ fn plan_file_is_checked_against_consumers_added_on_main() {
     assert_contains_but_not(
         &check_plan_that_deletes_bucket(&repository).out,
         "error[breaks-reader]",
-        "may need",
+        "warning[breaks-reader]",
     );
 }
 

@@ -119,14 +119,14 @@ fn duplicate_advice_targets_the_block_that_the_change_adds() {
     assert_contains_but_not(
         &repository.action_titles("a/main.tf"),
         "Ignore",
-        "manage it in stack `b`",
+        "keep it in stack `b`",
     );
     // Once both blocks are in the base, neither is the new one.
     repository.commit();
     assert_contains_but_not(
         &repository.action_titles("b/main.tf"),
         "Ignore",
-        "manage it in stack `a`",
+        "keep it in stack `a`",
     );
 }
 

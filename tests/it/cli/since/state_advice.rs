@@ -95,7 +95,7 @@ fn copying_state_is_not_advised_if_it_would_overwrite_another_moved_stack() {
         !repository
             .report_and_diagnostics()
             .concat()
-            .contains("\"no state yet\" for stack `a`")
+            .contains("finds no state for stack `a`")
     );
 }
 

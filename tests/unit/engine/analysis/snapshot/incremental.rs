@@ -211,7 +211,7 @@ impl EditSession {
                     self.previous = self.analyzer.update(&mut self.workspace).0;
                 }
                 let text = match self.random.below(3) {
-                    0 => text.replacen("emulator", "other", 1),
+                    0 => text.replacen("localstack", "other", 1),
                     _ => text,
                 };
                 self.write(&to, &text);
@@ -400,7 +400,7 @@ fn mutate_text(random: &mut Random, text: &str) -> String {
     match random.below(4) {
         0 if at < lines.len() => _ = lines.remove(at),
         1 if at < lines.len() => _ = lines[at].pop(),
-        2 if at < lines.len() => lines[at] = lines[at].replace("emulator", "live"),
+        2 if at < lines.len() => lines[at] = lines[at].replace("localstack", "live"),
         _ => lines.insert(at.min(lines.len()), snippet.into()),
     }
     lines.concat()
