@@ -60,7 +60,7 @@ fn mutated_cache_files_round_trip_or_are_rejected() {
 }
 
 #[test]
-fn evaluating_mutated_expressions_never_guesses_unknowns_or_leaks_secrets() {
+fn evaluator_never_assumes_an_unknown_value_or_leaks_a_secret_for_mutated_expressions() {
     run(&targets::eval::TARGET, 3000);
 }
 
@@ -85,7 +85,7 @@ fn mutated_plans_read_the_same_when_streamed_or_utf16_encoded() {
 }
 
 #[test]
-fn mutated_text_in_shell_quotes_or_comments_is_not_parsed_as_a_command() {
+fn workflow_script_parser_never_takes_quoted_or_commented_text_for_a_command() {
     run(&targets::shell::TARGET, 300);
 }
 

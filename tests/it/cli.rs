@@ -1,11 +1,17 @@
 //! Tests for the command line's output, error messages and exit codes, with helpers that the
 //! submodules share.
 //!
-//! Most tests here use `tests/example`, which `Example::copy()` copies to a temporary directory. Of
-//! its eight stacks, `live/account` and `live/legacy` manage the same bucket, and `emulators/alice`
-//! and `emulators/bob` manage the same KMS alias. `emulators/bob` also has a malformed realm tag (a
-//! realm distinguishes objects with the same ID), and `emulators/alice` has a note. Findings are
-//! written as `SEVERITY CODE PATH START-END`, with zero-based `LINE:COLUMN` positions.
+//! Most tests here use `tests/example`, which `Example::copy()` copies to a temporary directory.
+//! Its eight stacks have three errors and a note:
+//!
+//! - `live/account` and `live/legacy` manage the same bucket.
+//! - `emulators/alice` and `emulators/bob` manage the same KMS alias.
+//! - `emulators/bob` has a malformed realm, which is the tag that keeps equal cloud IDs apart.
+//! - `emulators/alice` has a resource that can't be tagged with its realm. That is the note, whose
+//!   code is `declaration-does-not-reach`.
+//!
+//! Findings are written as `SEVERITY CODE PATH START-END`, with zero-based `LINE:COLUMN` positions.
+//! A note has the severity `information`.
 
 mod affected;
 mod cache;
@@ -139,7 +145,7 @@ fn run_in_repository(arguments: &[&str]) -> Run {
 /// After an intended change, `GANTRYCD_REGENERATE=1 cargo test --test it cli::` updates
 /// `tests/example.check.txt`.
 #[test]
-fn check_prints_findings_with_their_source() {
+fn check_prints_findings_with_source_snippets() {
     let checked = run_in_repository(&["check", "tests/example"]);
     assert_eq!((checked.code, checked.err.as_str()), (Some(1), ""));
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/example.check.txt");
@@ -159,6 +165,8 @@ fn check_prints_findings_as_json() {
     // `take` leaves `null` behind, which is what the comparison of the whole summary expects.
     let coverage = report["summary"]["coverage"].take();
     assert_eq!([&coverage["compared"], &coverage["total"]], [45, 50]);
+    // `rows` counts resource instances. A duplicate is one error here, although it has a finding in
+    // each stack below.
     let summary = json!({
         "stacks": 8, "files": 43, "rows": 63, "errors": 3, "warnings": 0,
         "stacks_without_state": 0, "stacks_with_older_inventory": 0, "rows_not_compared": 4,
@@ -542,7 +550,7 @@ fn a_truncated_state_is_reported_and_the_other_stacks_are_still_checked() {
 }
 
 #[test]
-fn a_truncated_state_without_configuration_is_reported() {
+fn a_truncated_state_is_reported_even_if_its_directory_has_no_tf_files() {
     let example = Example::empty();
     example.write("a/terraform.tfstate", r#"{ "version": 4,"#);
     let checked = run(example.root(), &["check", "a"]);
@@ -635,7 +643,7 @@ fn a_closed_output_pipe_does_not_change_the_exit_code() {
 
 #[cfg(target_os = "linux")]
 #[test]
-fn a_full_disk_is_an_error() {
+fn writing_the_report_to_a_full_disk_is_an_error() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let full = std::fs::File::options().write(true).open("/dev/full");
     let mut check = binary(root, &["check", "tests/example"]);
@@ -647,7 +655,7 @@ fn a_full_disk_is_an_error() {
 }
 
 #[test]
-fn invalid_arguments_are_errors() {
+fn invalid_arguments_are_errors_but_help_and_version_need_no_command() {
     for arguments in [
         // An unknown command, an unknown format, and paths that don't exist.
         &["chekc"][..],

@@ -1,5 +1,6 @@
-//! Fuzzes the expression evaluator. A known result must not depend on unknown values, a secret must
-//! stay marked as sensitive, and a string written as HCL must read back unchanged.
+//! Fuzzes the HCL expression evaluator. If it computes a result although a variable is unknown,
+//! that result must hold for any value of the variable. A secret must stay marked as sensitive, and
+//! a string written as HCL must read back unchanged.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -24,8 +25,8 @@ pub const TARGET: Target = Target {
 /// The value of the sensitive variable `var.secret`.
 const SECRET: &str = "7e3a91c5d04b";
 
-/// Returns the expressions that other tests compare with Terraform. Their files have one per line,
-/// as well as blank lines and `#` comments.
+/// Returns the sample expressions in `tests/real/tools/terraform/expressions`. Those files have one
+/// expression per line, as well as blank lines and `#` comments.
 fn fixtures() -> Vec<Vec<u8>> {
     let files = ["functions.txt", "operators.txt", "values.txt", "yaml.txt"];
     let texts = files.map(|name| read_files("real/tools/terraform/expressions", name).concat());
@@ -74,7 +75,8 @@ fn check(input: &[u8]) {
     if !mentions("nonsensitive") && !mentions(SECRET) {
         assert_hides_secret(&value);
     }
-    // If the result is known despite the unknown variable, no actual value may change it.
+    // If the result is known although `var.unset` isn't, giving that variable a value must not
+    // change the result.
     if let Some(known_result) = value_to_json(&value) {
         for unset in [json!("a"), json!(true), json!([1]), json!({"a": "b"})] {
             // What Terraform would reject evaluates to unknown here, which isn't a contradiction.

@@ -132,6 +132,7 @@ fn deleting_a_symlink_target_affects_the_stack_with_the_link() {
     let workspace = Example::empty();
     workspace.write("a/main.tf", WEB);
     workspace.write("b/main.tf", WEB);
+    // The link's target doesn't exist, as if it had just been deleted.
     std::os::unix::fs::symlink("../shared/x.tf", workspace.path("a/x.tf")).unwrap();
     assert_eq!(
         run(workspace.root(), &["affected", "shared/x.tf"]).out,

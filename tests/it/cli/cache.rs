@@ -1,6 +1,6 @@
 //! Tests for the cache that `check` keeps between runs, in the user's cache directory. A cached run
-//! must print the same report as an uncached one, while planning as few stacks as possible. To
-//! *plan* a stack here means that gantrycd-ls evaluates its configuration and predicts its next
+//! must print the same report as an uncached one, while evaluating as few stacks as possible.
+//! `--stats` calls a stack *planned* if gantrycd-ls evaluated its configuration to predict its next
 //! apply. Terraform is never run.
 //!
 //! The cache skips files that changed in the last two seconds, so tests call `wait_until_cacheable`
@@ -201,8 +201,10 @@ fn a_new_checkout_uses_the_cache_for_states_with_the_same_content() {
 #[test]
 fn changing_the_locked_provider_version_invalidates_a_predicted_replacement() {
     let workspace = Workspace::new();
-    // Stacks `a` and `c` both change their VPC's `cidr_block`. Stack `b` also manages the one in
-    // `a`. The state gets the old value in front of the secret, whose key becomes `p`.
+    // Stacks `a` and `c` each have a VPC whose `cidr_block` is `10.0.0.0/16` in the state and
+    // `10.9.0.0/16` in the configuration. Stack `b` also manages the VPC in `a`.
+    //
+    // The replacement adds `cidr_block` to the state's attributes, and renames `password` to `p`.
     let state_with_cidr =
         |vpc| state(vpc).replace("\"password\"", r#""cidr_block": "10.0.0.0/16", "p""#);
     for (stack, vpc) in [("a", "vpc-1"), ("c", "vpc-3")] {
@@ -211,7 +213,8 @@ fn changing_the_locked_provider_version_invalidates_a_predicted_replacement() {
         workspace.write(&format!("{stack}/terraform.tfstate"), &state_with_cidr(vpc));
     }
     wait_until_cacheable();
-    // Changing `cidr_block` forces replacement, but that can't be assumed for a future provider.
+    // Changing `cidr_block` forces replacement in version 5 of the provider, but that can't be
+    // assumed for a version that gantrycd-ls doesn't know.
     for (version, is_replaced) in [("5.0.0", true), ("99.0.0", false)] {
         let lock = format!(
             r#"provider "registry.terraform.io/hashicorp/aws" {{ version = "{version}" }}"#
@@ -230,7 +233,7 @@ fn changing_the_locked_provider_version_invalidates_a_predicted_replacement() {
 
 #[cfg(unix)]
 #[test]
-fn a_stack_is_replanned_only_when_a_file_it_reads_changes() {
+fn a_cached_stack_is_reevaluated_only_when_a_file_it_reads_changes() {
     let workspace = Workspace::new();
     workspace.write("b/terraform.tfstate", &state("vpc-2"));
     workspace.write(
@@ -250,7 +253,8 @@ fn a_stack_is_replanned_only_when_a_file_it_reads_changes() {
     );
     workspace.write("b/policy.json", "{}");
     workspace.write("b/second.yaml", "realm: good\n");
-    // `choice.txt` names the YAML file that sets the realm tag, in which `/` is invalid.
+    // `choice.txt` names the YAML file that sets the realm tag, in which `/` is invalid. Each step
+    // writes one file, and says whether the realm is malformed afterward.
     for (file, text, is_malformed) in [
         ("b/choice.txt", "first.yaml", false),
         ("b/first.yaml", "realm: not/good\n", true),
@@ -269,11 +273,12 @@ fn a_stack_is_replanned_only_when_a_file_it_reads_changes() {
 
 #[cfg(unix)]
 #[test]
-fn a_cached_stack_is_reported_once_a_variable_makes_it_use_a_deleted_vpc() {
+fn editing_tfvars_to_use_a_deleted_vpc_is_reported_despite_the_cache() {
     const DESTROYED: &str = "vpc-0123456789abcdef0";
     let workspace = Workspace::new();
     workspace.write("a/terraform.tfstate", &state(DESTROYED));
-    // Stack `a` deletes its VPC. A variable in `b` chooses between that VPC's ID and another.
+    // Stack `a` deletes its VPC. The subnet in `b` uses that VPC if `var.at` is 0, and another one
+    // if it is 1.
     workspace.write("a/main.tf", "terraform {}\n");
     workspace.write(
         "b/subnet.tf",
@@ -305,6 +310,7 @@ fn output_values_and_keys_are_never_written_to_disk() {
           "secret": {"value": {"bob-key": "secret-value"}, "sensitive": true}
         },
     "#};
+    // Insert the outputs as the state's first field.
     workspace.write(
         "a/terraform.tfstate",
         &state("vpc-2").replacen('{', outputs, 1),
@@ -352,7 +358,7 @@ fn output_values_and_keys_are_never_written_to_disk() {
 
 #[cfg(unix)]
 #[test]
-fn a_broken_cache_is_replaced_silently() {
+fn a_corrupt_or_unavailable_cache_does_not_change_the_report() {
     let workspace = Workspace::new();
     let first = workspace.report();
     let stored = fs::read(workspace.cache_file()).unwrap();
@@ -394,7 +400,7 @@ fn a_broken_cache_is_replaced_silently() {
 
 #[cfg(unix)]
 #[test]
-fn the_cache_is_private_and_skips_recently_modified_state() {
+fn cache_file_is_readable_only_by_its_owner_and_omits_recently_modified_state() {
     use std::os::unix::fs::MetadataExt as _;
 
     let workspace = Workspace::new();
@@ -447,7 +453,7 @@ fn table_state() -> String {
 
 #[cfg(unix)]
 #[test]
-fn a_stack_with_a_data_loss_finding_is_replanned_only_when_edited() {
+fn a_stack_with_a_data_loss_finding_is_served_from_the_cache_until_it_is_edited() {
     let workspace = Workspace::new();
     let code = indoc! {r#"
         variable "key" {}
@@ -482,13 +488,13 @@ fn a_stack_with_a_data_loss_finding_is_replanned_only_when_edited() {
 
 #[cfg(unix)]
 #[test]
-fn a_gitignore_change_updates_the_fixes_of_a_cached_data_loss_finding() {
+fn a_cached_finding_offers_no_fix_that_writes_to_a_newly_gitignored_file() {
     let workspace = Workspace::new();
     workspace.write("b/main.tf", "provider \"aws\" {}\n");
     workspace.write("b/terraform.tfstate", &table_state());
     wait_until_cacheable();
-    // Stack `b` no longer declares its table. The fix that keeps the table is only offered if there
-    // is a file to write it to that Git doesn't ignore.
+    // Stack `b` no longer declares its table. The fix that keeps the table adds a `removed` block,
+    // so it isn't offered while `.gitignore` matches all of the stack's `.tf` files.
     for (ignored, has_fix) in [("", true), ("b/*.tf\n", false), ("", true)] {
         workspace.write(".gitignore", ignored);
         let report = String::from_utf8(workspace.check_json_matches_uncached().stdout).unwrap();
@@ -499,7 +505,7 @@ fn a_gitignore_change_updates_the_fixes_of_a_cached_data_loss_finding() {
 
 #[cfg(unix)]
 #[test]
-fn a_stack_that_calls_fileset_is_replanned_only_when_a_file_is_added() {
+fn a_cached_stack_that_calls_fileset_is_reevaluated_only_when_a_file_is_added() {
     let workspace = Workspace::new();
     // Stack `a` has a bucket for each file below `names`, and `b` has one called `taken`.
     let bucket = indoc! {r#"
@@ -522,14 +528,14 @@ fn a_stack_that_calls_fileset_is_replanned_only_when_a_file_is_added() {
             // The run above cached the result, and there is no duplicate to plan the stacks for.
             assert_eq!(workspace.planned_stacks(), 0);
         }
-        // The JSON report must match an uncached one too, although its fixes need planned stacks.
+        // The JSON report, which also contains fixes, must match an uncached one too.
         workspace.check_json_matches_uncached();
     }
 }
 
 #[cfg(unix)]
 #[test]
-fn a_second_run_replans_only_the_stacks_with_a_duplicate() {
+fn a_second_run_reevaluates_only_the_stacks_that_have_a_duplicate() {
     let workspace = Workspace::new();
     let code = indoc! {r#"
         resource "aws_vpc" "v" {
@@ -564,7 +570,7 @@ fn a_second_run_replans_only_the_stacks_with_a_duplicate() {
 
 #[cfg(unix)]
 #[test]
-fn cached_stacks_are_replanned_only_if_a_new_resource_matches_a_deleted_one() {
+fn cached_stacks_are_reevaluated_if_a_resource_has_moved_between_them() {
     let workspace = Workspace::new();
     workspace.write("b/main.tf", "provider \"aws\" {}\n");
     workspace.write("b/terraform.tfstate", &table_state());
@@ -573,8 +579,8 @@ fn cached_stacks_are_replanned_only_if_a_new_resource_matches_a_deleted_one() {
         r#"{"version": 4, "serial": 1, "lineage": "c"}"#,
     );
     wait_until_cacheable();
-    // Stack `b` has deleted the table `t`, and `c` declares a new table. If it is the same one,
-    // that is an unfinished move, and both stacks are planned.
+    // Stack `b` has deleted the table `t`, and `c` declares a new table. If that is also called
+    // `t`, the table is being moved (`unfinished-move`), and both stacks are planned.
     for (label, name, is_move) in [("new", "other", false), ("t", "t", true)] {
         let table = formatdoc! {r#"
             resource "aws_dynamodb_table" {label:?} {{

@@ -1,6 +1,13 @@
-//! Tests that `export` reports the expected identities for the workspaces in `tests/data/cases`,
-//! each of which has an `expected.json`. An identity is the ID of the cloud object that a resource
-//! manages, together with an optional realm.
+//! Tests that `export` reports the expected identities for the workspaces in `tests/data/cases`. An
+//! identity is the ID of the cloud object that a resource manages, together with an optional realm
+//! tag that keeps equal IDs apart.
+//!
+//! Each workspace has an `expected.json` with three lists:
+//!
+//! - `identities`, with entries such as `["a", "aws_lb.l", "managed", "arn:…", null, null]`. These
+//!   are the stack, address, mode, ID, realm and the reason for having no identity.
+//! - `duplicates`, the objects that several resources manage.
+//! - `dependencies`, each of which pairs a data source with the resource that it reads.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -45,9 +52,9 @@ fn elements(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().unwrap().iter()
 }
 
-/// Converts an export's resources to the format of `expected.json`, in which each is
-/// `[stack, address, mode, ID, realm, reason for having no identity]`. A data source is listed with
-/// the identity that it looks up. Resources without an identity are only listed for AWS.
+/// Converts an export's resources to the format of `identities` in `expected.json`. A data source
+/// is listed with the identity that it looks up. Resources without an identity are only listed for
+/// AWS.
 fn identities(export: &Value) -> BTreeSet<String> {
     let mut entries = BTreeSet::new();
     for stack in elements(&export["stacks"]) {
@@ -131,8 +138,11 @@ fn export_matches_the_expected_identities_duplicates_and_dependencies() {
 
 #[test]
 fn google_and_azure_resources_have_their_expected_identities() {
-    // Each case has a name, a resource from a state file (`row`), and either the expected ID and
-    // realm or the reason for having none (`refused`). They all go into one state, named by case.
+    // Each case has a `name`, a resource from a state file (`row`), and what to `expect`: either an
+    // `id` and a `realm`, or the reason for having no identity (`refused`). For example, the case
+    // `google-id` is a subnetwork whose identity is its `id` attribute, `projects/acme-prod/…`.
+    //
+    // All the resources go into one state, each named after its case.
     let cases: Value =
         serde_json::from_str(include_str!("../../data/cases/google-azure.json")).unwrap();
     let resources = elements(&cases["cases"]).map(|case| {

@@ -16,7 +16,8 @@ const REQUIRE_STATES: [&str; 4] = ["check", "--require-states", "--fail-on", "ne
 fn the_summary_counts_stacks_without_a_state_and_resources_without_an_identity() {
     let workspace = workspace();
     workspace.remove(".gantrycd/state/web.json");
-    // Nothing counts as compared, because the remaining cached state is in the older format.
+    // Stack `web` now has no state. The other stacks' resources don't count as compared either,
+    // because their cached state is in the earlier release's format.
     let text = run(workspace.root(), &["check", "--quiet"]).out;
     assert!(
         text.ends_with("1 without a state. Compared 0 of 4 resources.\n"),
@@ -27,7 +28,7 @@ fn the_summary_counts_stacks_without_a_state_and_resources_without_an_identity()
     // This counts resources without an identity, here the bucket versioning in `legacy`.
     assert_eq!(report["summary"]["rows_not_compared"], 1);
 
-    // A resource that opts out with an ignore comment isn't counted.
+    // Put an ignore comment above every resource in `legacy`. Those that opt out aren't counted.
     let ignored = "# gantrycd:resource-identity: ignore=true\nresource ";
     workspace.write(
         "legacy/main.tf",

@@ -162,8 +162,9 @@ fn analyze_workspace(root: &Path) -> Snapshot {
     ))
 }
 
-/// Asserts that each explanation arrives at the same identity as the analysis, both in the state
-/// and after the next apply. Returns the number of resource instances whose steps were checked.
+/// Asserts that each explanation arrives at the same identity as the analysis that `check` uses,
+/// both in the state and after the next apply. The results are compared by their `Debug` output.
+/// Returns the number of resource instances whose steps were checked.
 fn assert_explanations_match_analysis(snapshot: &Snapshot) -> usize {
     let mut checked_instances = 0;
     for stack in snapshot.stacks.plan_all() {
@@ -208,7 +209,7 @@ fn assert_explanations_match_analysis(snapshot: &Snapshot) -> usize {
 }
 
 #[test]
-fn explained_identities_match_the_analysis_for_all_test_cases() {
+fn explain_derives_the_same_identities_as_check_in_every_sample_workspace() {
     let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/cases");
     let mut instances = 0;
     for kind in ["small", "real"] {
@@ -225,7 +226,7 @@ fn explained_identities_match_the_analysis_for_all_test_cases() {
 }
 
 #[test]
-fn explained_identities_match_the_analysis_for_every_rule_and_pending_change() {
+fn explain_derives_the_same_identities_as_check_for_each_identity_rule_and_planned_change() {
     for workspace in [one_resource_per_rule(), pending_changes(), shared_module()] {
         assert!(assert_explanations_match_analysis(&analyze_workspace(workspace.root())) > 0);
     }
@@ -275,7 +276,8 @@ fn text_output_for_the_example_matches_the_snapshot() {
 }
 
 #[test]
-fn json_output_contains_the_steps_findings_owners_and_readers() {
+fn json_output_contains_the_identity_rules_tried_and_related_findings_and_resources() {
+    // This is `tests/example`, in which three stacks have a queue with this address.
     let root = gantrycd_support::example::original();
     let queues = explain_json(&root, &["aws_sqs_queue.orders"]);
     assert_eq!(
@@ -311,6 +313,7 @@ fn json_output_contains_the_steps_findings_owners_and_readers() {
     // The step at index 4 is the `realm` rule, which consults `tags` and then `tags_all`.
     let consulted = &bob["recorded"]["steps"][4]["consulted"];
     assert_eq!(consulted[0]["absent"], "absent or null");
+    // `counts` marks the value that takes effect.
     let from_default_tags = json!({
         "section": "tags_all",
         "key": REALM_TAG,
@@ -356,7 +359,8 @@ fn json_output_contains_the_steps_findings_owners_and_readers() {
 // ------------------------------------------------------------------------------------------------
 // The rule that decides
 
-/// Creates a stack with one resource for each rule that can decide an identity.
+/// Creates a stack with one resource for each rule that can decide an identity. By default the
+/// identity is the ARN, but a tag can override it, and a tag or a comment can opt the resource out.
 fn one_resource_per_rule() -> Example {
     let example = Example::empty();
     example.write("gantrycd.hcl", "");
@@ -506,7 +510,7 @@ fn every_explanation_names_the_rule_that_decided_the_identity() {
 }
 
 #[test]
-fn text_output_explains_why_each_rule_applied() {
+fn text_output_shows_why_a_resource_has_its_identity_or_has_none() {
     let example = one_resource_per_rule();
     // The state contains a secret, and every run of `explain` asserts that it isn't printed.
     assert!(example.read("a/terraform.tfstate").contains(SECRET));
@@ -725,7 +729,7 @@ fn explanation_predicts_the_identity_after_the_next_apply() {
 }
 
 #[test]
-fn a_moved_resource_is_found_by_both_addresses() {
+fn a_resource_in_a_moved_block_is_found_by_its_old_and_new_address() {
     let example = pending_changes();
     let code = example.read("net/main.tf");
     let line_index = |text: &str| code.lines().position(|it| it.contains(text)).unwrap();
@@ -879,7 +883,7 @@ fn shared_module() -> Example {
 }
 
 #[test]
-fn an_address_without_a_key_explains_all_instances() {
+fn an_address_without_an_instance_key_explains_all_instances_of_the_resource() {
     let example = shared_module();
     let all = explain_json(example.root(), &["aws_sqs_queue.q"]);
     // Only the first ten instances are shown.
@@ -947,8 +951,9 @@ fn a_line_in_a_module_explains_its_resources_in_every_stack() {
 #[test]
 fn explaining_a_cloud_id_lists_the_resources_that_manage_or_read_it() {
     let example = pending_changes();
-    // Returns each resource as `STACK/ADDRESS RELATION`. It `claims` the ID if it manages the
-    // object now, and `will-claim` it if it does after the next apply.
+    // Returns each resource as `STACK/ADDRESS RELATION`. The relation is `claims` if the resource
+    // manages the object now, `will-claim` if it does after the next apply, and `reads` for a data
+    // source.
     let relations = |subject: &str| {
         let found = explain_json(example.root(), &[subject]);
         assert_eq!(found["asked"], "identity");
@@ -993,7 +998,7 @@ fn explaining_a_cloud_id_lists_the_resources_that_manage_or_read_it() {
 
 #[test]
 #[ignore = "slow"]
-fn an_unmatched_argument_is_an_error_with_a_reason_or_suggestion() {
+fn explaining_an_unknown_address_id_or_line_fails_with_a_reason_or_suggestion() {
     let example = shared_module();
     for (subject, expected) in [
         (

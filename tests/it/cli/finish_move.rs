@@ -30,8 +30,8 @@ fn repository_with_moved_table() -> Repository {
     let table = json!({ "arn": arn, "id": "orders", "name": "orders" });
     let resources = [("aws_dynamodb_table.orders", table)];
     for (stack, blocks, resources) in [("shop", "", &resources[..]), ("orders", TABLE, &[])] {
-        // This writes a state file, and a `main.tf` with only the backend, which becomes
-        // `backend.tf` below.
+        // Write a state file and a `main.tf` with only the backend. Then move the backend to
+        // `backend.tf`, and replace the state file with cached state.
         repository.write_applied_stack(stack, "", resources);
         let (main, state) = (
             format!("{stack}/main.tf"),
@@ -73,6 +73,7 @@ fn files_with_removed_block(repository: &Repository) -> Vec<&'static str> {
 
 #[test]
 fn move_is_refused_if_cached_state_is_outdated_or_malformed() {
+    // Each case is the fields to set in a stack's cached state, and part of the resulting error.
     for (changes, cause) in [
         (json!({ "outdated": true }), "is outdated"),
         (json!({ "malformed_resources": 1 }), "can't be read"),
@@ -102,7 +103,7 @@ fn move_is_refused_if_cached_state_is_outdated_or_malformed() {
 }
 
 #[test]
-fn command_fails_if_outdated_state_may_hide_a_move() {
+fn finish_move_fails_if_cached_state_is_too_outdated_to_rule_out_a_move() {
     let repository = repository_with_moved_table();
     // The cached state of `shop` is outdated and doesn't list the table, so no move is found.
     edit_cached_state(
@@ -173,7 +174,7 @@ fn removed_block_is_not_written_to_a_git_ignored_file() {
 }
 
 #[test]
-fn a_tracked_file_is_used_even_if_it_matches_gitignore() {
+fn removed_block_can_be_written_to_a_tracked_file_that_matches_gitignore() {
     let repository = repository_with_moved_table();
     repository.write(".gitignore", "backend.tf\n");
     repository.git(&["add", "--force", "shop/backend.tf"]);
@@ -182,7 +183,7 @@ fn a_tracked_file_is_used_even_if_it_matches_gitignore() {
 }
 
 #[test]
-fn command_asks_for_a_new_file_if_all_files_are_ignored_or_generated() {
+fn finish_move_asks_for_a_new_tf_file_if_all_existing_ones_are_gitignored_or_generated() {
     let repository = repository_with_moved_table();
     repository.write(".gitignore", "backend.tf\n");
     repository.write("shop/main.tf", ["# AUTO-GENERATED\n", PROVIDER].concat());

@@ -1,4 +1,6 @@
-//! Tests for what a newcomer tries first: small folders without Git, credentials or real state.
+//! Tests that findings, advice and hovers make sense in the workspaces that a newcomer tries first:
+//! a few small folders, without Git or credentials and often without state. They cover `check`,
+//! baselines, `status`, `init`, `explain` and the editor's hover.
 //!
 //! Bucket names are global, so two equal ones are a duplicate. Equal IAM names are only a
 //! *possible* duplicate (`unknown-scope`) until the AWS account is known. A folder with neither
@@ -23,7 +25,8 @@ const IGNORE_COMMENT: &str = "# gantrycd:resource-identity: ignore=true\n";
 const REALM_TAG: &str = "\"gantrycd:resource-identity-realm\"";
 
 /// The baseline (a file of known findings) that version 0.6.0 wrote for
-/// `with_backends(ROLE_AND_USER)`. It has one `unknown-scope` finding per stack, on its backend.
+/// `with_backends(ROLE_AND_USER)`. That version reported `unknown-scope` once per stack, on the
+/// backend block, instead of on each resource.
 const OLD_BASELINE: &str = indoc! {r#"
     {
       "version": 2,
@@ -134,7 +137,7 @@ fn example_and_test_directories_are_skipped_unless_declared_as_stacks() {
 }
 
 #[test]
-fn more_than_ten_undeployed_stacks_get_no_unknown_account_notes() {
+fn notes_about_an_unknown_aws_account_are_omitted_if_over_ten_stacks_are_undeployed() {
     // Up to ten stacks get a note on each of their two resources. Any more are taken for a
     // collection of samples.
     let directories = ["a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k"];
@@ -144,7 +147,7 @@ fn more_than_ten_undeployed_stacks_get_no_unknown_account_notes() {
 }
 
 #[test]
-fn undeployed_copy_of_a_baselined_duplicate_is_the_only_new_finding() {
+fn copying_a_baselined_duplicate_to_a_third_folder_reports_only_the_new_copy() {
     let workspace = with_copies(&["a", "b"], BUCKET);
     write_bucket_state(&workspace, "a", "");
     write_bucket_state(&workspace, "b", "");
@@ -160,7 +163,7 @@ fn undeployed_copy_of_a_baselined_duplicate_is_the_only_new_finding() {
 }
 
 #[test]
-fn a_baselined_note_does_not_hide_the_error_once_both_stacks_are_applied() {
+fn a_duplicate_baselined_as_a_note_is_reported_again_once_it_becomes_an_error() {
     let workspace = with_copies(&["a", "b"], BUCKET);
     run(
         workspace.root(),
@@ -204,7 +207,7 @@ fn possible_duplicates_are_reported_on_each_resource_but_counted_once() {
 }
 
 #[test]
-fn an_ignore_comment_on_a_downloaded_module_resolves_a_possible_duplicate() {
+fn an_ignore_comment_on_a_remote_module_call_hides_possible_duplicates_inside_the_module() {
     let call = "module \"m\" { source = \"git::https://example.com/m\" }\n";
     let workspace = with_backends(ROLE_AND_USER);
     let module = json!({ "Key": "m", "Source": "git::https://example.com/m", "Dir": ".terraform/modules/m" });
@@ -226,11 +229,13 @@ fn an_ignore_comment_on_a_downloaded_module_resolves_a_possible_duplicate() {
 #[test]
 fn suppression_on_the_backend_block_hides_the_possible_duplicates_in_its_stack() {
     let workspace = with_backends(ROLE_AND_USER);
+    // The old baseline's entries for the two backend blocks still hide all four findings.
     workspace.write("known.json", OLD_BASELINE);
     assert_eq!(
         list_findings(&workspace, &["--baseline", "known.json"]),
         [""; 0]
     );
+    // An `allow` comment on the backend of `a` only hides the findings in that stack.
     write_backend(&workspace, "a", "  # gantrycd-ls: allow unknown-scope\n");
     assert_eq!(
         list_findings(&workspace, &[]),
@@ -349,7 +354,7 @@ fn hover_shows_the_identity_or_why_there_is_none() {
 }
 
 #[test]
-fn advice_for_an_unknown_account_is_to_set_scopes_instead_of_fetching_state() {
+fn advice_for_an_unknown_aws_account_is_to_configure_it_instead_of_fetching_state() {
     const NOTHING_COMPARED: &str = "No resource could be compared";
     let out = run(with_backends(ROLE_AND_USER).root(), &["check"]).out;
     let (_, advice) = out.split_once(NOTHING_COMPARED).expect(&out);
@@ -388,7 +393,8 @@ fn require_states_suggests_refresh_or_import_state_depending_on_the_backend() {
 }
 
 #[test]
-fn summary_does_not_blame_missing_state_for_an_invalid_or_opt_out_tag() {
+fn check_summary_counts_resources_with_an_invalid_gantrycd_tag_and_omits_those_that_opt_out() {
+    // Each case is a tag on a VPC, and part of the summary. A realm may not contain a space.
     for (tag, expected) in [
         (
             &*format!(r#"{REALM_TAG} = "a b""#),
@@ -407,7 +413,7 @@ fn summary_does_not_blame_missing_state_for_an_invalid_or_opt_out_tag() {
 }
 
 #[test]
-fn misspelled_label_on_an_untaggable_type_is_reported_as_unknown_and_untaggable() {
+fn aws_style_realm_key_on_an_untaggable_google_resource_gets_both_tag_warnings() {
     // Google Cloud labels can't contain `:`, so the AWS spelling of the key is wrong here.
     let text = format!(
         "resource \"google_project_iam_member\" \"m\" {{ labels = {{ {REALM_TAG} = \"a\" }} }}\n"
@@ -422,7 +428,7 @@ fn misspelled_label_on_an_untaggable_type_is_reported_as_unknown_and_untaggable(
 }
 
 #[test]
-fn hover_explains_that_the_state_has_no_provider_field() {
+fn hover_says_when_a_resource_in_the_state_file_lacks_its_provider_field() {
     let state = json!({ "version": 4, "resources": [{
         "mode": "managed", "type": "aws_s3_bucket", "name": "b", "instances": [{ "attributes": {} }],
     }] });
@@ -436,7 +442,7 @@ fn hover_explains_that_the_state_has_no_provider_field() {
 }
 
 #[test]
-fn init_does_not_assign_one_cloud_workspace_to_two_directories() {
+fn init_does_not_assign_the_same_terraform_cloud_workspace_to_two_directories() {
     let code = indoc! {r#"
         terraform {
           cloud {
@@ -465,7 +471,7 @@ fn init_does_not_assign_one_cloud_workspace_to_two_directories() {
 }
 
 #[test]
-fn a_renamed_output_is_not_blamed_on_an_unrelated_block() {
+fn finding_for_a_renamed_output_points_at_the_stack_instead_of_an_unrelated_resource() {
     let workspace = with_copies(
         &["net"],
         indoc! {r#"
@@ -513,7 +519,9 @@ fn conflict_over_an_account_wide_setting_is_not_described_as_a_name_clash() {
 }
 
 #[test]
-fn explain_and_hover_start_with_the_same_id() {
+fn explain_and_hover_show_the_same_predicted_cloud_id() {
+    // Each case is the configuration of both stacks, its first resource, and that resource's ID,
+    // which has a placeholder if the account or subscription is unknown.
     for (block, address, id) in [
         (BUCKET, "aws_s3_bucket.b", "arn:aws:s3:::photos"),
         (

@@ -183,7 +183,7 @@ fn fixes_preserve_permissions_and_symlinks() {
     }
     let done = fix(&example, &[]);
     assert_eq!(done.code, Some(0), "{done:?}");
-    // A file with several links is only reported once.
+    // The file is fixed once, and the usual message ends with "in both stacks that use it".
     let everywhere = " in both stacks that use it\n";
     let message = fixed_message("shared/common.tf").replace('\n', everywhere);
     assert_eq!(done.err, message);
@@ -259,7 +259,7 @@ fn installed_modules_are_never_changed() {
 }
 
 #[test]
-fn gantrycd_hcl_is_fixed_first_and_its_settings_apply() {
+fn fixing_a_typo_in_gantrycd_hcl_takes_effect_before_other_files_are_fixed() {
     let example = Example::empty();
     let tags = indoc! {r#"
         resource "aws_vpc" "v" {

@@ -1,8 +1,10 @@
 //! Tests for the command-line options of `check`, such as `--only`, `--fail-on`, `--color`,
-//! `--quiet`, `--stats` and path arguments.
+//! `--quiet`, `--stats` and path arguments. A few also cover how it reports missing state and
+//! symlinked files.
 //!
 //! Most use the eight stacks in `tests/example`, which `Example::copy()` copies. They have two
-//! `duplicate-identity` errors, a `malformed-realm` error and a `declaration-does-not-reach` note.
+//! `duplicate-identity` errors, a `malformed-realm` error, and a note (severity `information`)
+//! whose code is `declaration-does-not-reach`.
 
 use gantrycd_support::example::Example;
 use indoc::{formatdoc, indoc};
@@ -37,6 +39,7 @@ fn codes(arguments: &[&str]) -> Vec<String> {
 fn exit_code_is_1_if_a_finding_reaches_the_fail_on_severity() {
     let exit_code =
         |only: &str, fail_on: &[&str]| check(&[&["--only", only], fail_on].concat()).code;
+    // Each case is the only finding code to report, and the severity that it has.
     for (only, severity) in [
         ("malformed-realm", "error"),
         ("malformed-ignore", "warning"),
@@ -56,7 +59,7 @@ fn exit_code_is_1_if_a_finding_reaches_the_fail_on_severity() {
 }
 
 #[test]
-fn checks_can_be_selected_and_excluded() {
+fn only_and_exclude_filter_findings_by_code() {
     let realm = ["malformed-realm"];
     assert_eq!(codes(&["--only", "malformed-realm"]), realm);
     let both = ["malformed-realm", "malformed-ignore"];
@@ -106,7 +109,7 @@ fn format_findings(done: &Run) -> Vec<String> {
 }
 
 #[test]
-fn check_status_and_refresh_report_stacks_without_state() {
+fn check_and_status_report_missing_state_and_refresh_says_why_it_fetches_nothing() {
     let example = Example::empty();
     example.write("gantrycd.hcl", "");
     example.write(

@@ -126,8 +126,9 @@ fn sarif_follows_its_schema() {
 }
 
 #[test]
-fn sarif_escapes_link_and_placeholder_syntax_in_ids() {
+fn sarif_messages_escape_brackets_and_braces_in_cloud_ids() {
     let example = Example::empty();
+    // Both queues set the same ID with a tag, so the message about the duplicate quotes that ID.
     for stack in ["a", "b"] {
         let text = formatdoc! {r#"
             terraform {{
@@ -409,7 +410,8 @@ fn sarif_fixes_match_the_json_fixes_and_what_check_fix_writes() {
     assert_ne!(before, expected);
 }
 
-/// Returns each result's `v1` fingerprint, by which code scanning recognizes it across runs.
+/// Returns each result's fingerprint, by which code scanning recognizes it across runs. This is the
+/// `v1` fingerprint; `v2` also depends on how the finding affects other stacks.
 fn fingerprints(log: &Value) -> Vec<String> {
     let fingerprint = |result: &Value| {
         let versions = result["partialFingerprints"].as_object().unwrap();
@@ -448,8 +450,8 @@ fn sarif_fingerprints_do_not_change_when_the_code_or_workspace_moves() {
         "after inserting lines above"
     );
 
-    // Changing the flagged text changes only that finding's fingerprint. The finding in `infra/one`
-    // is at index 5.
+    // Adding a second space inside the flagged block header changes only that finding's
+    // fingerprint. The finding in `infra/one` is at index 5.
     example.write(
         "infra/one/main.tf",
         "resource \"aws_sqs_queue\"  \"é\" {}\n",
@@ -593,7 +595,7 @@ fn a_junit_case_fails_if_its_finding_fails_the_run() {
 }
 
 #[test]
-fn a_run_without_findings_is_a_passed_junit_case() {
+fn a_run_without_findings_has_one_passed_junit_case_and_no_sarif_or_github_results() {
     let example = Example::empty();
     example.write("main.tf", "locals {}\n");
     let clean = |format: &str| {

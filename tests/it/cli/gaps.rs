@@ -70,7 +70,7 @@ fn gap_reasons(workspace: &Example) -> Vec<String> {
 }
 
 #[test]
-fn all_commands_and_formats_report_the_same_coverage() {
+fn all_commands_and_formats_agree_on_which_resources_could_not_be_checked() {
     let workspace = fresh_clone();
     let output = |arguments: &[&str]| run(workspace.root(), arguments);
     let modules_gap = "2 resources are in 2 modules that are not installed (stacks `a` and `b`): run \
@@ -109,6 +109,7 @@ fn all_commands_and_formats_report_the_same_coverage() {
         modules_gap.split(": ").all(|it| status.contains(it)),
         "{status}"
     );
+    // `explain` mentions the module too, whether it is asked about the stack or the module call.
     assert!(
         output(&["explain", "b"])
             .out
@@ -166,7 +167,7 @@ fn markdown_says_no_problems_only_if_everything_was_compared() {
 }
 
 #[test]
-fn check_prints_one_next_step_while_status_lists_every_reason() {
+fn check_suggests_one_command_for_unchecked_resources_while_status_lists_every_cause() {
     let workspace = fresh_clone();
     // These add two more gaps: Okta is an unsupported provider, and the queues' account is unknown.
     let blocks = indoc! {r#"
@@ -250,7 +251,7 @@ fn sparse_checkouts_and_empty_submodules_are_reported_as_unchecked() {
 }
 
 #[test]
-fn directories_without_a_backend_are_possible_stacks_until_init_declares_them() {
+fn directories_that_may_be_stacks_are_reported_as_unchecked_until_init_declares_them() {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
     write_s3_stack(&workspace, "bootstrap", BUCKET);
@@ -262,7 +263,8 @@ fn directories_without_a_backend_are_possible_stacks_until_init_declares_them() 
     for directory in ["stacks/a", "stacks/b", "modules/unused"] {
         workspace.write(&format!("{directory}/main.tf"), bucket);
     }
-    // Without variable files, the directories may just be modules.
+    // These directories have no backend, and no stack calls them. Without variable files, they may
+    // just be modules.
     assert_eq!(gap_reasons(&workspace), ["possible-stack"]);
     assert_eq!(
         run(workspace.root(), &["check", "--require-states"]).code,
@@ -307,7 +309,7 @@ fn directories_without_a_backend_are_possible_stacks_until_init_declares_them() 
 }
 
 #[test]
-fn an_unreadable_variable_file_is_not_mistaken_for_unset_variables() {
+fn an_unreadable_tfvars_file_is_reported_without_advice_to_configure_var_files() {
     let workspace = Example::empty();
     workspace.write(
         "gantrycd.hcl",
@@ -340,6 +342,7 @@ fn an_unreadable_variable_file_is_not_mistaken_for_unset_variables() {
 fn a_missing_module_at_an_absolute_path_is_reported_as_not_found() {
     let (workspace, outside) = (Example::empty(), Example::empty());
     let source = outside.path("m").display().to_string().replace('\\', "/");
+    // The module call's `source` is the absolute path of a directory that doesn't exist.
     write_s3_stack(
         &workspace,
         "a",
@@ -356,6 +359,7 @@ fn files_in_unsupported_formats_are_reported_as_not_read() {
     workspace.write("a/stack.tm.hcl", "stack {}\n");
     assert_eq!(gap_reasons(&workspace), [""; 0]);
 
+    // A Terraform Stacks file and a Terramate `input` block are both unsupported.
     workspace.write("main.tfdeploy.hcl", "deployment \"prod\" {}\n");
     workspace.write("a/inputs.tm.hcl", "input \"vpc_id\" {}\n");
     assert_eq!(gap_reasons(&workspace), ["unread-format"]);

@@ -55,8 +55,9 @@ fn json_contains_stacks_dependencies_and_duplicates() {
         "other-clouds/google",
     ];
     assert_eq!(stack_names(&document), all);
-    // Each edge is `CONSUMER OWNER READS USES`, where the numbers count the objects that are read
-    // by data sources and those whose ID or name appears in a resource's arguments.
+    // Each edge is `CONSUMER OWNER READS USES`. `READS` counts the owner's objects that the
+    // consumer looks up with a data source, and `USES` those whose ID or name appears in the
+    // arguments of the consumer's resources.
     let edges = document["dependencies"].as_array().unwrap().iter();
     let edges: Vec<_> = edges
         .map(|it| {
@@ -74,8 +75,9 @@ fn json_contains_stacks_dependencies_and_duplicates() {
         edges,
         ["live/orders live/web 1 1", "live/web live/account 3 4"]
     );
-    // A duplicate line joins two stacks, and refers to their shared objects by index in
-    // `duplicates`. The first line is between the emulators.
+    // The graph draws a line between two stacks that manage the same objects. Each entry in
+    // `duplicate_lines` lists those objects as indices into the top-level `duplicates`. The first
+    // line is between the emulators, and the second is for the bucket.
     let bucket_line = &document["duplicate_lines"][1];
     assert_eq!(
         bucket_line["stacks"],

@@ -22,7 +22,8 @@ fn write_baseline(workspace: &Example) {
     assert_eq!(new_findings(workspace), NO_FINDINGS);
 }
 
-/// Rewrites the baseline in the format of older releases, which had no `conflicts` field.
+/// Rewrites the baseline in the format of older releases, which had no `conflicts` field to record
+/// the resources that each conflict affects.
 fn downgrade_baseline(workspace: &Example) {
     let mut baseline: Value = serde_json::from_str(&workspace.read("base.json")).unwrap();
     baseline
@@ -117,7 +118,7 @@ fn write_stacks_sharing_state(workspace: &Example, kept: &[&str]) {
 }
 
 #[test]
-fn baselined_shared_state_is_reported_again_if_it_destroys_another_resource() {
+fn baselined_stacks_that_share_a_state_are_reported_again_if_more_would_be_destroyed() {
     let workspace = empty_workspace();
     write_stacks_sharing_state(&workspace, &["x", "y"]);
     write_baseline(&workspace);
@@ -137,7 +138,7 @@ fn baselined_shared_state_is_reported_again_if_it_destroys_another_resource() {
 }
 
 #[test]
-fn an_older_baseline_warns_that_it_may_hide_newly_affected_resources() {
+fn a_baseline_in_the_old_format_warns_that_it_may_hide_newly_affected_resources() {
     let workspace = empty_workspace();
     write_stacks_sharing_state(&workspace, &["x", "y"]);
     write_baseline(&workspace);
@@ -150,9 +151,10 @@ fn an_older_baseline_warns_that_it_may_hide_newly_affected_resources() {
     assert!(check().err.contains(warning));
 }
 
-/// Writes stacks that all manage the notification of the same bucket. Each entry is a stack's name
-/// and whether its state records Terraform's resource identity, as newer states do. The conflict is
-/// reported as `duplicate-identity` if it does, and as `same-slot` otherwise.
+/// Writes stacks that all manage the notification settings of the same bucket. Each entry is a
+/// stack's name and whether its state has Terraform's own `identity` field, as newer states do. The
+/// conflict is reported as `duplicate-identity` if it does, and otherwise as `same-slot`, which
+/// means that the stacks overwrite the same setting.
 fn write_notifications(workspace: &Example, stacks: &[(&str, bool)]) {
     for (stack, has_identity) in stacks {
         let code = indoc! {r#"
@@ -172,6 +174,8 @@ fn write_notifications(workspace: &Example, stacks: &[(&str, bool)]) {
 
 #[test]
 fn a_baseline_still_suppresses_a_conflict_whose_finding_code_changes() {
+    // After the baseline is written, both states gain or lose the `identity` field, which changes
+    // the finding's code. Each direction is tried with both baseline formats.
     for (had_identity, is_older_baseline) in
         [(false, false), (true, false), (false, true), (true, true)]
     {
@@ -202,11 +206,12 @@ fn a_baseline_still_suppresses_a_conflict_whose_finding_code_changes() {
 }
 
 #[test]
-fn a_baselined_conflict_stays_suppressed_while_states_are_upgraded_one_by_one() {
+fn a_baselined_conflict_stays_suppressed_as_each_state_gains_terraform_identity_fields() {
     let workspace = empty_workspace();
+    // At first, none of the three states has the `identity` field.
     write_notifications(&workspace, &[("a", false), ("b", false), ("c", false)]);
     write_baseline(&workspace);
-    // Two of the states are upgraded to record Terraform's resource identity.
+    // Two of them gain it.
     write_notifications(&workspace, &[("a", true), ("b", true)]);
     assert_eq!(new_findings(&workspace), NO_FINDINGS);
     // The third follows. Only `d`, which is new to the conflict, is reported.

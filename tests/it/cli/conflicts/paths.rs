@@ -1,5 +1,6 @@
-//! Tests that a path argument to `check` selects stacks, whose findings are reported even if the
-//! block is outside that path, for example in a shared module.
+//! Tests for path arguments, mainly those of `check`. A path selects stacks, whose findings are
+//! reported even if the block is outside that path, for example in a shared module. The last test
+//! covers the paths that `affected` takes.
 //!
 //! Findings are written as `STACK CODE`. `breaks-reader` means that the stack destroys something
 //! that another stack consumes. `write_topic_consumer` writes a stack that looks up the SNS topic
@@ -145,7 +146,7 @@ fn duplicate_in_a_shared_module_is_reported_for_each_stack_involved() {
 /// `aws_iam_policy_attachment` is authoritative, so applying `a` removes the attachment that `b`
 /// adds. The finding is on the block in `a`, but checking `b` shows it until `b` has been applied.
 #[test]
-fn unapplied_attachment_is_reported_if_another_stack_owns_the_exclusive_list() {
+fn checking_a_stack_warns_that_another_stack_would_remove_its_new_iam_policy_attachment() {
     let workspace = empty_workspace();
     let arn = "arn:aws:iam::111122223333:policy/read";
     let list = formatdoc! {r#"
@@ -185,7 +186,7 @@ fn unapplied_attachment_is_reported_if_another_stack_owns_the_exclusive_list() {
 }
 
 #[test]
-fn module_findings_are_reported_only_for_the_stacks_they_apply_to() {
+fn checking_one_stack_reports_only_the_module_findings_that_apply_to_that_stack() {
     let workspace = empty_workspace();
     let module = indoc! {r#"
         variable "realm" {}
@@ -225,7 +226,8 @@ fn module_findings_are_reported_only_for_the_stacks_they_apply_to() {
 #[test]
 fn fix_does_not_edit_files_outside_the_checked_paths() {
     let workspace = renamed_in_module();
-    // The comment has `.` instead of `:`, which `--fix` can correct.
+    // Put a misspelled comment above the module's resource. It has `.` instead of `:` after
+    // `gantrycd`, which `--fix` can correct.
     let typo = MODULE.replace(
         "resource",
         "# gantrycd.resource-identity: ignore=false\nresource",

@@ -2,8 +2,11 @@
 //!
 //! In the graph's JSON, `harms` lists the breaking changes, each with the stacks that it affects as
 //! `victims`. A duplicate or dependency has a `when` field, which is `until-applied` if the next
-//! apply ends it safely, and `now` otherwise. `write_with_state` writes a stack from its
-//! configuration and the resources in its state.
+//! apply ends it safely, and `now` otherwise.
+//!
+//! The helpers come from the parent module. `write_with_state` writes a stack from its
+//! configuration and the resources in its state, and `write_topic_consumer` writes one that looks
+//! up the SNS topic `pages`.
 
 use indoc::indoc;
 
@@ -49,7 +52,7 @@ fn with_duplicate_topic(code: &str) -> Example {
 }
 
 #[test]
-fn graph_shows_a_duplicate_as_resolved_only_if_the_apply_keeps_the_object() {
+fn graph_marks_a_duplicate_as_resolved_by_the_next_apply_only_if_nothing_is_destroyed() {
     // Deleting the block and renaming the topic both destroy it.
     for code in ["", &TOPIC.replace("pages", "other")] {
         let workspace = with_duplicate_topic(code);
@@ -80,7 +83,7 @@ fn graph_shows_a_duplicate_as_resolved_only_if_the_apply_keeps_the_object() {
 }
 
 #[test]
-fn graph_does_not_show_a_broken_dependency_as_resolved() {
+fn graph_does_not_mark_a_dependency_as_safely_ended_if_the_apply_destroys_its_target() {
     let workspace = empty_workspace();
     write_topic_consumer(&workspace, "b");
     // Stack `b` looks up the topic, which `a` either destroys or only removes from its state.
@@ -102,7 +105,8 @@ fn graph_and_check_report_the_same_kinds_of_breaking_change() {
     // An incident is a test workspace in which one stack is about to break another. `checked` is
     // the result of `check --format json` there.
     for (name, workspace, checked) in incidents() {
-        // The graph's `harms` leaves out `overwrites`, which is the mildest kind.
+        // Collects the `harm` field, which names the kind of breaking change. The graph leaves out
+        // the mildest kind, `overwrites`, so that isn't compared.
         let kinds = |list: &Value| {
             let all = list.as_array().unwrap().iter();
             let harms = all.filter_map(|it| it["harm"].as_str().map(str::to_owned));
@@ -118,7 +122,7 @@ fn graph_and_check_report_the_same_kinds_of_breaking_change() {
 }
 
 #[test]
-fn markdown_names_the_destroying_stack_when_only_the_affected_one_is_checked() {
+fn markdown_for_one_stack_names_the_other_stack_that_destroys_its_resource() {
     let arguments = ["check", "b", "--format", "markdown"];
     // Stack `a` deletes its block for the topic that `b` also manages.
     let markdown = run(with_duplicate_topic("").root(), &arguments).out;

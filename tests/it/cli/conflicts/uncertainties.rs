@@ -2,8 +2,9 @@
 //! consumes, which is normally an error. A consumer that can't be evaluated produces a warning
 //! instead, and one that has already been destroyed produces a note.
 //!
-//! `TOPIC_LOOKUP` is a data source for the SNS topic `pages`, and `write_with_state` writes a stack
-//! from its configuration and the resources in its state.
+//! `TOPIC_LOOKUP` is `data "aws_sns_topic" "t" { name = "pages" }`, and `write_topic_consumer`
+//! writes a stack that contains it. `write_with_state` writes a stack from its configuration and
+//! the resources in its state.
 
 use indoc::indoc;
 
@@ -40,6 +41,7 @@ fn with_deleted(resource: Value) -> Example {
     let state = state.replace("\"outputs\":{}", &format!("\"outputs\":{outputs}"));
     workspace.write("a/terraform.tfstate", state);
 
+    // Build the plan as `terraform show -json` prints it. It deletes the resource and the output.
     let (resource_type, name) = (&resource["type"], &resource["name"]);
     let values = &resource["instances"][0]["attributes"];
     let mut prior_resource = json!({
@@ -91,6 +93,7 @@ fn assert_reported(workspace: &Example, severity: &str, reason: &str) {
 
 #[test]
 fn deleting_an_object_is_only_a_warning_if_its_consumer_cannot_be_evaluated() {
+    // This looks up `name = "${var.env}pages"`, and the variable has no value.
     let by_variable =
         TOPIC_LOOKUP.replace("\"pages\"", "\"${var.env}pages\"") + "variable \"env\" {}\n";
     // Each case is the configuration of `b`, the module prefix of the data source in its state, and
@@ -98,6 +101,7 @@ fn deleting_an_object_is_only_a_warning_if_its_consumer_cannot_be_evaluated() {
     for (code, module, reason) in [
         (REMOTE_CALL, "module.m.", "`module.m` is not installed"),
         (&by_variable, "", "the value of `var.env` is unknown"),
+        // The argument becomes `name = (`.
         (
             &TOPIC_LOOKUP.replace("\"pages\"", "("),
             "",
@@ -115,6 +119,7 @@ fn deleting_an_object_is_only_a_warning_if_its_consumer_cannot_be_evaluated() {
 fn deleting_an_object_used_in_an_undownloaded_terragrunt_module_is_a_warning() {
     let workspace = with_deleted_topic();
     write_topic_consumer(&workspace, "b");
+    // Keep the state of `b`, but replace its configuration with a Terragrunt unit.
     workspace.remove("b/main.tf");
     let unit = indoc! {r#"
         terraform {
@@ -162,8 +167,9 @@ fn deleting_a_policy_attached_in_an_uninstalled_module_is_only_a_warning() {
 }
 
 #[test]
-fn deleting_an_object_passes_once_its_consumer_has_been_destroyed() {
-    // Stack `b` consumes either the topic, by its ARN, or the output.
+fn deleting_an_object_is_only_a_note_once_the_stack_that_used_it_has_been_destroyed() {
+    // Stack `b` consumes either the topic or the output. For the topic, the lookup's `name` becomes
+    // `arn = "arn:aws:sns:…:pages"`.
     let by_id = TOPIC_LOOKUP.replace("name = \"", "arn = \"arn:aws:sns:eu-west-1:111122223333:");
     let by_output = [
         REMOTE_STATE_OF_A,
@@ -236,9 +242,10 @@ fn text_and_markdown_group_references_to_the_same_missing_output() {
 }
 
 #[test]
-fn provider_keywords_in_a_comment_in_a_broken_file_do_not_hide_a_finding() {
-    // Unparsable text might hide a provider declaration, but these words in a comment can't be one.
-    // So `a` is still known to replace the topic that `b` looks up.
+fn the_word_provider_in_a_comment_in_an_unparsable_file_does_not_hide_a_breaking_change() {
+    // Stack `a` renames, and so replaces, the topic that `b` looks up. If unparsable text might
+    // declare a provider, that prediction isn't safe to make. Words in a comment can't declare one,
+    // so the finding must be the same with and without them.
     for comment in ["", "# provider required_providers"] {
         let workspace = empty_workspace();
         let code = indoc! {r#"
