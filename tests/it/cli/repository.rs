@@ -9,7 +9,7 @@ use super::run;
 const RESOURCE: &str = "resource \"aws_vpc\" \"v\" {}\n";
 
 #[test]
-fn root_is_the_directory_with_gantrycd_hcl_or_else_the_nearest_git_repository() {
+fn stack_names_are_relative_to_the_directory_with_gantrycd_hcl_or_else_the_git_root() {
     let workspace = Example::empty();
     workspace.write("shop/live/a/main.tf", RESOURCE);
     // Each case adds a file to the previous ones, and gives the stack's name relative to the
@@ -112,7 +112,7 @@ fn check_and_status_report_missing_state_and_git_crypt_files() {
 }
 
 #[test]
-fn a_path_in_the_settings_that_matches_no_file_gets_a_warning() {
+fn var_files_entry_that_matches_no_file_gets_a_warning() {
     let workspace = Example::empty();
     workspace.write("a/main.tf", RESOURCE);
     workspace.write("a/prod.tfvars", "");
@@ -157,7 +157,7 @@ fn a_var_or_backend_file_that_is_a_broken_symlink_fails_the_check() {
 }
 
 #[test]
-fn var_files_setting_determines_a_variable_unless_a_workflow_overrides_it() {
+fn var_files_setting_supplies_a_variable_value_unless_a_ci_workflow_passes_var() {
     let workspace = Example::empty();
     let main = indoc! {r#"
         variable "realm" { default = "default!" }

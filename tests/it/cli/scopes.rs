@@ -143,6 +143,8 @@ fn init_infers_accounts_from_aws_profiles_and_workflow_roles() {
 #[test]
 fn init_does_not_infer_an_account_from_an_ambiguous_aws_profile() {
     let workspace = Example::empty();
+    // A script may point either profile at a different account for each environment: `default`
+    // because everyone has it, and `deploy` because `shared@dev` and `shared@prod` both use it.
     write_policy(&workspace, "usual", r#"profile = "default""#);
     write_policy(&workspace, "shared", r#"profile = "deploy""#);
     for name in ["dev", "prod"] {
@@ -161,7 +163,7 @@ fn init_does_not_infer_an_account_from_an_ambiguous_aws_profile() {
 }
 
 #[test]
-fn scope_option_sets_the_account_of_a_plan_unless_the_provider_contradicts_it() {
+fn scope_flag_sets_the_account_of_a_plan_file_unless_the_provider_block_names_another() {
     let workspace = copied_stack();
     let change = json!({
         "address": "aws_iam_policy.p", "mode": "managed", "type": "aws_iam_policy", "name": "p",
@@ -208,7 +210,7 @@ fn scope_option_sets_the_account_of_a_plan_unless_the_provider_contradicts_it() 
 }
 
 #[test]
-fn scope_labels_do_not_change_the_export() {
+fn account_label_in_the_scopes_setting_does_not_change_the_output_of_export() {
     let workspace = copied_stack();
     write_policy(&workspace, "c", "");
     let export = || run(workspace.root(), &["export", "--format", "json"]).out;
@@ -229,7 +231,7 @@ fn scope_labels_do_not_change_the_export() {
 /// Two backend files outside the stack's directory may or may not both be used with it. If they
 /// are, the two deployments create the same policy. The test shows three ways to establish that.
 #[test]
-fn two_backend_files_cause_a_duplicate_only_if_both_are_known_to_be_used() {
+fn stack_duplicates_its_own_resources_only_if_it_is_known_to_deploy_with_two_backend_files() {
     let workspace = Example::empty();
     for name in ["blog", "shop"] {
         workspace.write(
@@ -277,7 +279,8 @@ fn two_backend_files_cause_a_duplicate_only_if_both_are_known_to_be_used() {
             workspace.write(&format!("backends/{name}.s3.tfbackend"), text);
         }
     };
-    // Second, the files set the state key, so they can only belong to this one directory.
+    // Second, the state key moves from the backend block into the files, so they can only belong to
+    // this one directory. It moves back for the next step.
     write_backends(
         &backend.replace(r#"key = "scanner""#, ""),
         "key = \"scanner\"\n",
@@ -304,7 +307,7 @@ fn two_backend_files_cause_a_duplicate_only_if_both_are_known_to_be_used() {
 }
 
 #[test]
-fn messages_never_show_the_internal_placeholder_for_a_scope_label() {
+fn findings_never_show_the_internal_placeholder_for_an_unknown_account_id() {
     let topic = indoc! {r#"
         resource "aws_sns_topic" "t" { name = "sales" }
         resource "aws_sns_topic_policy" "t" { arn = aws_sns_topic.t.arn }

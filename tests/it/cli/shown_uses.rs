@@ -1,6 +1,6 @@
-//! Tests that `explain` and `graph` show a *use*: a resource whose state contains the ID of another
-//! stack's object. Unlike reading remote state, a use doesn't contribute to cycles, apply order or
-//! the output of `export`.
+//! Tests for a resource that uses an object from another stack, which we can tell because its state
+//! contains the object's ID. `explain` and `graph` show such a *use*. Unlike reading remote state,
+//! it doesn't contribute to cycles, apply order or the output of `export`.
 
 use gantrycd_support::example::Example;
 use indoc::indoc;
@@ -60,7 +60,7 @@ fn json_output(workspace: &Example, command: &str) -> Value {
 }
 
 #[test]
-fn explain_shows_a_reference_by_id_on_both_the_consumer_and_the_owner() {
+fn explain_shows_both_sides_when_a_resource_uses_the_id_of_another_stacks_subnet() {
     let workspace = workspace();
     for (subject, expected) in [
         (
@@ -93,6 +93,7 @@ fn explain_shows_a_reference_by_id_on_both_the_consumer_and_the_owner() {
         [&json!([consumer]), &json!([])]
     );
     let web = &json_output(&workspace, "explain web")["stacks"][0];
+    // `reads` lists ordinary dependencies, such as remote state, and `web` has none.
     assert_eq!(web["reads"], json!([]));
     assert_eq!(web["uses"][0]["kind"], "uses");
     assert_eq!(
@@ -102,7 +103,7 @@ fn explain_shows_a_reference_by_id_on_both_the_consumer_and_the_owner() {
 }
 
 #[test]
-fn every_graph_format_shows_a_reference_by_id_without_forming_a_cycle() {
+fn every_graph_format_shows_the_use_of_another_stacks_subnet_id_without_reporting_a_cycle() {
     let workspace = workspace();
     for (format, expected) in [
         ("dot", r#""web" -> "net" [label="1 use""#),
@@ -124,7 +125,7 @@ fn every_graph_format_shows_a_reference_by_id_without_forming_a_cycle() {
 }
 
 #[test]
-fn reference_by_id_is_ignored_by_the_check_affected_and_export_commands() {
+fn using_another_stacks_subnet_id_is_not_a_dependency_for_check_affected_or_export() {
     let workspace = workspace();
     assert!(text_output(&workspace, "check").starts_with("0 errors, 0 warnings, 0 notes"));
     // These commands only see the remote state dependency of `net` on `web`.

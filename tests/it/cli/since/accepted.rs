@@ -62,10 +62,13 @@ fn module_call(argument: &str) -> String {
 
 #[test]
 fn allow_comment_suppresses_each_kind_of_breaking_edit() {
+    // A topic with `for_each = toset(["sales"])` and `name = each.key`, and an output whose value
+    // is the map `{ x = 1 }`.
     let topic_per_key =
         topic_with_argument(r#"for_each = toset(["sales"])"#).replace(r#"= "sales""#, "= each.key");
     let map_output = OUTPUT.replace("\"x\"", "{ x = 1 }");
-    // Each case is the code of stacks `a` and `b`, followed by the edit to `a`.
+    // Each case is the code of stacks `a` and `b`, then the text to replace in `a` and its
+    // replacement.
     for (owner, reader, old, new) in [
         // `count` drops to zero, on the topic or on its module call.
         (
@@ -125,10 +128,12 @@ fn allow_comment_suppresses_unknown_scope_note_on_a_pasted_block() {
 }
 
 #[test]
-fn suppressed_rename_stays_suppressed_after_it_is_applied() {
+fn rename_suppressed_by_a_baseline_or_comment_stays_suppressed_after_it_is_applied() {
+    // Returns the topic with this expression as its `name`.
     let named = |name: &str| TOPIC.replace(r#"= "sales""#, &format!("= {name}"));
     let with_variable = named("var.n") + "variable \"n\" {}\n";
-    // Each case is the `main.tf` of stack `a`, and another file that determines the topic's name.
+    // Each case is the `main.tf` of stack `a`, and the path and text of another file that
+    // determines the topic's name.
     for (owner, file, text) in [
         ("", "a/topic.tf", TOPIC),
         (
@@ -235,7 +240,9 @@ fn duplicate_is_suppressed_only_when_both_blocks_have_an_allow_comment() {
 }
 
 #[test]
-fn allow_comment_suppresses_the_move_of_only_one_object() {
+fn one_allow_comment_does_not_suppress_the_unfinished_move_of_a_second_bucket() {
+    // The buckets `shop-logs` and `shop-mail`. Each case moves its blocks from `a` to `b`, adds one
+    // comment, and lists the findings that remain.
     let two_buckets = [BUCKET, &BUCKET.replace("logs", "mail")].concat();
     for (blocks, remaining) in [
         (BUCKET, &NOTHING[..]),

@@ -65,7 +65,7 @@ fn owners_and_consumers() -> Vec<[String; 2]> {
 }
 
 #[test]
-fn renamed_object_warns_only_about_the_consumer_with_the_same_profile() {
+fn renamed_object_warns_only_about_the_consumer_with_the_same_aws_profile() {
     for [owner, consumer] in &owners_and_consumers() {
         let repository = with_profiles(&[
             ("prod/a", "prod", owner),
@@ -81,7 +81,8 @@ fn renamed_object_warns_only_about_the_consumer_with_the_same_profile() {
         );
         let [report, diagnostics] = repository.report_and_diagnostics();
         assert_contains_but_not(&report, ASSUMPTION, "dev/");
-        // The report explains how to state the account, so that it no longer has to be assumed.
+        // The report explains how to state the account, so that it no longer has to be assumed. It
+        // doesn't show the internal name of an unknown account, `aws of STACK`.
         assert_contains_but_not(&report, "set `scopes`", "aws of");
         assert_contains_but_not(&diagnostics, "prod/b", "dev/");
     }
@@ -138,7 +139,7 @@ fn shared_provider_alias_does_not_put_all_environments_in_one_account() {
 }
 
 #[test]
-fn assumed_account_does_not_turn_equal_names_into_duplicates() {
+fn same_resource_name_and_aws_profile_are_not_enough_to_report_a_duplicate() {
     let same_in_both = indoc! {r#"
         resource "aws_sqs_queue" "q" { name = "jobs" }
         resource "aws_iam_account_password_policy" "p" {}
@@ -160,7 +161,7 @@ fn assumed_account_does_not_turn_equal_names_into_duplicates() {
 }
 
 #[test]
-fn new_resource_in_an_assumed_account_is_listed_as_not_checked() {
+fn new_resource_is_listed_as_not_checked_if_its_stack_only_names_an_aws_profile() {
     let repository = with_profiles(&[("a", "prod", TOPIC), ("b", "prod", TOPIC_LOOKUP)]);
     repository.write(
         "a/main.tf",
@@ -176,7 +177,7 @@ fn new_resource_in_an_assumed_account_is_listed_as_not_checked() {
 }
 
 #[test]
-fn deletion_is_an_error_with_a_quick_fix_only_once_both_stacks_have_state() {
+fn deleting_a_consumed_topic_in_an_unknown_account_is_an_error_only_once_both_stacks_have_state() {
     let repository = with_profiles(&[("a", "prod", TOPIC), ("b", "prod", TOPIC_LOOKUP)]);
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);
@@ -202,7 +203,8 @@ fn deletion_is_an_error_with_a_quick_fix_only_once_both_stacks_have_state() {
 }
 
 #[test]
-fn adding_the_account_id_in_the_same_change_causes_no_extra_finding() {
+fn adding_an_account_id_to_the_provider_does_not_make_an_unchanged_topic_look_deleted() {
+    // Turns the topic `sales`, or its lookup, into the same for a topic named `other`.
     let other = |code: &str| code.replace("sales", "other");
     let repository = with_profiles(&[
         ("a", "prod", &(other(TOPIC) + TOPIC)),
@@ -220,7 +222,7 @@ fn adding_the_account_id_in_the_same_change_causes_no_extra_finding() {
 }
 
 #[test]
-fn replaced_table_still_warns_when_only_the_consumer_has_state() {
+fn replacing_a_table_warns_about_its_consumer_even_if_only_the_consumer_has_state() {
     let table = indoc! {r#"
         resource "aws_dynamodb_table" "t" {
           name = "orders"
@@ -229,6 +231,7 @@ fn replaced_table_still_warns_when_only_the_consumer_has_state() {
     "#};
     let lookup = "data \"aws_dynamodb_table\" \"t\" { name = \"orders\" }\n";
     let repository = with_profiles(&[("a", "prod", table), ("b", "prod", lookup)]);
+    // Changing `hash_key` forces replacement.
     repository.edit("a/main.tf", "\"id\"", "\"key\"");
     assert_eq!(repository.new_findings(), ["warning breaks-reader a"]);
 
@@ -244,13 +247,13 @@ fn replaced_table_still_warns_when_only_the_consumer_has_state() {
 }
 
 #[test]
-fn applied_rename_still_warns_when_another_environment_uses_the_old_name() {
+fn applied_rename_in_prod_warns_about_its_consumer_even_if_dev_still_declares_the_old_name() {
     let id = "vpc-0123456789abcdef0";
     let secret = json!({ "arn": "arn:aws:secretsmanager:eu-west-1:111122223333:secret:shop-y-AbCdEf", "name": "shop-y" });
     let vpc = json!({ "arn": format!("arn:aws:ec2:eu-west-1:111122223333:vpc/{id}"), "id": id, "tags": { "Name": "shop-y" }, "tags_all": { "Name": "shop-y" } });
     // The state of `prod/a` after it has applied the rename, for a secret and for a VPC.
     let applied = [("aws_secretsmanager_secret.x", secret), ("aws_vpc.x", vpc)];
-    // Skip the topic, so that the pairs line up with these states.
+    // `owners_and_consumers` starts with a topic, a secret and a VPC, so skip the topic.
     for ([owner, consumer], renamed_object) in owners_and_consumers()[1..].iter().zip(applied) {
         let repository = with_profiles(&[
             ("prod/a", "prod", owner),

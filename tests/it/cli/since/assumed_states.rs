@@ -45,7 +45,7 @@ fn deleted_or_renamed_topic_warns_about_the_stack_that_reads_it() {
 }
 
 #[test]
-fn removing_a_duplicate_warns_even_if_an_ignore_comment_opts_it_out() {
+fn deleting_a_topic_that_another_stack_also_manages_warns_despite_an_ignore_comment() {
     let ignored = format!(
         "# gantrycd:resource-identity: ignore=true\n{}",
         TOPIC.trim_start()
@@ -68,7 +68,8 @@ fn removing_a_duplicate_warns_even_if_an_ignore_comment_opts_it_out() {
 }
 
 #[test]
-fn changes_that_keep_the_topic_are_not_reported() {
+fn refactoring_is_not_a_breaking_change_unless_it_destroys_a_topic_that_is_still_read() {
+    // The same topic at the address `aws_sns_topic.new`.
     let other_address = TOPIC.replace("\"sales\" {", "\"new\" {");
     let moved = indoc! {"
         moved {
@@ -111,7 +112,7 @@ fn changes_that_keep_the_topic_are_not_reported() {
 }
 
 #[test]
-fn consumer_in_another_account_or_region_is_not_reported() {
+fn deleting_a_topic_does_not_break_a_lookup_in_another_account_or_region() {
     for (old, new) in [("111122223333", "444455556666"), ("eu-west-1", "us-east-1")] {
         let repository = with_reader(TOPIC);
         repository.edit("orders/setup.tf", old, new);
@@ -122,10 +123,11 @@ fn consumer_in_another_account_or_region_is_not_reported() {
 }
 
 #[test]
-fn rename_in_an_unknown_account_warns_only_if_credentials_single_out_the_owner() {
+fn renaming_a_topic_in_an_unknown_account_warns_only_if_the_lookup_can_match_no_other_topic() {
     let account = r#"allowed_account_ids = ["111122223333"]"#;
-    // Each case is the provider arguments of the owner and the consumer, whether a third stack (the
-    // twin) declares the same topic without credentials, and whether a warning is expected.
+    // Each case is `([owner, consumer], has_twin, expects_warning)`. `owner` and `consumer` replace
+    // the account ID in those stacks' provider blocks. The twin is a third stack that declares the
+    // same topic, and names neither an account nor a profile.
     for (arguments, has_twin, expects_warning) in [
         // Nothing suggests that the accounts differ, and there is only one possible owner.
         (["", ""], false, true),
@@ -182,7 +184,9 @@ fn alarm(extra: &str, arn: &str) -> String {
     "#}
 }
 
-/// Returns configurations that each depend on the topic in a different way.
+/// Returns configurations that each depend on the topic in a different way: a lookup and an alarm,
+/// each with and without an unknown `count`, an alarm whose ARN contains a variable, and a
+/// subscription.
 fn topic_consumers() -> [String; 6] {
     let region = indoc! {r#"
         variable "region" {
@@ -242,7 +246,7 @@ fn arn_from_a_deleted_stack_warns_until_the_consumer_stops_using_it() {
 }
 
 #[test]
-fn deleted_stack_with_unknown_generated_ids_is_listed_as_not_checked() {
+fn deleting_a_stack_is_listed_as_not_checked_if_its_resource_ids_are_unknown() {
     let network = "resource \"aws_vpc\" \"main\" {}\n";
     for (content, has_state, is_listed) in [
         // AWS generates a VPC's ID, so without state there is no ID to search other stacks for.
@@ -272,7 +276,8 @@ fn deleted_stack_with_unknown_generated_ids_is_listed_as_not_checked() {
 }
 
 #[test]
-fn assumed_state_uses_the_base_version_of_each_file_that_sets_a_name() {
+fn rename_is_detected_without_state_whichever_file_sets_the_topic_name() {
+    // Returns the topic with this expression as its `name`.
     let with_name = |name: &str| TOPIC.replace(r#"= "sales""#, &format!("= {name}"));
     let variable = with_name("var.name") + "variable \"name\" {}\n";
     let call = indoc! {r#"
@@ -312,7 +317,7 @@ fn assumed_state_uses_the_base_version_of_each_file_that_sets_a_name() {
 
 #[cfg(unix)]
 #[test]
-fn assumed_state_uses_the_base_version_of_a_symlinked_file() {
+fn deletion_in_a_symlinked_file_is_detected_without_state() {
     let repository = with_reader("");
     repository.write("shared/topic.txt", TOPIC);
     std::os::unix::fs::symlink("../shared/topic.txt", repository.path("events/topic.tf")).unwrap();
@@ -326,7 +331,8 @@ fn assumed_state_uses_the_base_version_of_a_symlinked_file() {
 }
 
 #[test]
-fn assumed_state_uses_the_base_version_of_a_file_that_terragrunt_reads() {
+fn rename_in_a_yaml_file_that_terragrunt_reads_is_detected_without_state() {
+    // The topic is named by `var.name`, which Terragrunt sets from `names.yaml`.
     let module = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     let repository = with_reader(&module);
     let unit = "inputs = yamldecode(file(\"names.yaml\"))\n";
@@ -369,7 +375,7 @@ fn deletion_is_reported_without_state_for_each_kind_of_dependency() {
 }
 
 #[test]
-fn a_finding_that_needs_no_assumption_stays_an_error() {
+fn rename_to_a_name_that_another_stack_declares_is_an_error_even_without_state() {
     let other = TOPIC.replace(r#"= "sales""#, r#"= "orders""#);
     let repository = Repository::new(&[
         ("events", TOPIC),
@@ -411,7 +417,7 @@ fn remote_state_consumer_is_warned_if_the_upstream_backend_key_disappears() {
 }
 
 #[test]
-fn assumed_state_is_never_mistaken_for_real_state() {
+fn state_predicted_from_the_base_revision_is_never_treated_as_real_state() {
     let repository = with_reader(TOPIC);
     repository.write("events/main.tf", "");
     // Apart from the comparison and its warning, `--since` doesn't change the summary, which
@@ -446,7 +452,7 @@ fn assumed_state_is_never_mistaken_for_real_state() {
 }
 
 #[test]
-fn real_state_takes_precedence_over_assumed_state() {
+fn real_state_takes_precedence_over_state_predicted_from_the_base_revision() {
     let repository = with_reader(TOPIC);
     repository.write("events/main.tf", "");
     // The real state shows that the topic is already gone, so the next apply doesn't destroy it.
@@ -467,7 +473,7 @@ fn real_state_takes_precedence_over_assumed_state() {
 }
 
 #[test]
-fn topic_imported_by_a_stack_with_the_same_scope_label_is_a_duplicate() {
+fn importing_another_stacks_topic_is_a_duplicate_if_the_scopes_setting_puts_both_in_one_account() {
     let import = formatdoc! {r#"
         import {{
           to = aws_sns_topic.sales
@@ -540,7 +546,7 @@ fn deleted_namespace_only_affects_the_cluster_of_its_provider_alias() {
 }
 
 #[test]
-fn resolving_a_duplicate_passes_if_its_second_creation_must_have_failed() {
+fn deleting_one_copy_of_a_duplicate_passes_if_aws_would_have_refused_to_create_both() {
     let policy = r#"resource "aws_iam_policy" "x" { name = "shop-logs" }"#;
     let secret = r#"resource "aws_secretsmanager_secret" "x" { name = "shop-logs" }"#;
     let bucket = format!(
@@ -567,6 +573,7 @@ fn deleting_a_duplicate_fails_if_it_was_imported_or_both_copies_are_deleted() {
           id = "shop-logs"
         }
     "#};
+    // A data source that reads the bucket.
     let reader = BUCKET.replace("resource", "data");
     // Each case is extra code for stack `b`, the code of stack `c`, and the stacks that delete the
     // bucket.

@@ -55,7 +55,7 @@ pub(super) fn follow_advice(repository: &Repository, message: &str) {
 }
 
 #[test]
-fn upstream_remote_is_preferred_to_an_outdated_fork() {
+fn editor_compares_with_the_upstream_remote_instead_of_an_outdated_fork() {
     let upstream = Repository::new(&[]);
     let fork = git::clone(&upstream, "--quiet");
     commit_topic_and_consumer(&upstream);
@@ -69,7 +69,7 @@ fn upstream_remote_is_preferred_to_an_outdated_fork() {
 }
 
 #[test]
-fn renamed_default_branch_is_preferred_to_its_stale_old_name() {
+fn editor_compares_with_origin_main_instead_of_a_stale_origin_master() {
     let origin = Repository::new(&[("a", TOPIC)]);
     origin.git("branch --move master");
     let repository = git::clone(&origin, "--quiet");
@@ -82,7 +82,7 @@ fn renamed_default_branch_is_preferred_to_its_stale_old_name() {
 }
 
 #[test]
-fn develop_is_the_base_only_for_branches_created_from_it() {
+fn editor_compares_with_develop_only_on_branches_created_from_it() {
     let origin = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     origin.git("checkout -b develop");
     origin.commit();
@@ -96,7 +96,7 @@ fn develop_is_the_base_only_for_branches_created_from_it() {
 }
 
 #[test]
-fn tracked_branch_is_the_base_unless_the_user_pushed_to_it() {
+fn editor_compares_with_the_tracked_remote_branch_unless_the_user_pushed_to_it() {
     let origin = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     origin.git("checkout -b release");
     origin.commit();
@@ -115,7 +115,7 @@ fn tracked_branch_is_the_base_unless_the_user_pushed_to_it() {
 }
 
 #[test]
-fn branch_being_merged_is_the_base_even_without_a_remote() {
+fn editor_compares_with_the_branch_being_merged_even_without_a_remote() {
     let repository = Repository::new(&[]);
     commit_topic_and_consumer(&repository);
     // On `main` without a remote, only uncommitted edits are compared.

@@ -83,7 +83,7 @@ fn consumer_that_only_exists_on_main_is_reported_as_broken() {
 }
 
 #[test]
-fn move_finished_on_main_is_reported_as_branch_behind_without_a_fix() {
+fn resource_moved_between_stacks_on_main_is_reported_as_branch_behind_without_a_quick_fix() {
     let repository = branch_behind_main(&[("a", BUCKET), ("z", "")], |it| {
         it.write("a/main.tf", "");
         it.write("z/main.tf", BUCKET);
@@ -223,7 +223,7 @@ fn breaking_edit_is_found_when_either_branch_renames_a_file() {
 }
 
 #[test]
-fn finding_stays_at_the_checkout_path_when_main_moves_the_directory() {
+fn finding_uses_the_local_file_path_even_if_main_has_moved_the_directory() {
     let repository = branch_behind_main(&[("a", TOPIC), ("b", TOPIC_LOOKUP)], |it| {
         it.rename("a", "core")
     });
@@ -257,6 +257,7 @@ fn plan_file_that_deletes_a_bucket_added_on_main_reports_data_loss() {
 #[test]
 fn plan_file_is_checked_against_consumers_added_on_main() {
     let repository = branch_behind_main(&[("a", BUCKET), ("b", "")], |it| {
+        // `main` adds a data source that reads the bucket.
         it.write("b/main.tf", BUCKET.replace("resource", "data"))
     });
     repository.import_state("b", &[("data.aws_s3_bucket.logs", bucket("logs"))]);
@@ -270,7 +271,7 @@ fn plan_file_is_checked_against_consumers_added_on_main() {
 }
 
 #[test]
-fn block_added_on_both_branches_is_assumed_to_be_deployed() {
+fn renaming_a_topic_that_both_main_and_the_branch_added_warns_about_its_consumer() {
     let add = |it: &Repository| {
         it.write("a/main.tf", TOPIC);
         it.write("b/main.tf", TOPIC_LOOKUP);
@@ -292,6 +293,7 @@ fn breaking_edit_is_found_when_main_moves_the_block() {
             }}
         "}
     };
+    // The same topic at the address `aws_sns_topic.main`.
     let relabeled = TOPIC.replace("\"sales\" {", "\"main\" {") + &moved("aws_sns_topic.main");
     let call = indoc! {r#"
         module "m" {
@@ -319,6 +321,7 @@ fn breaking_edit_is_found_when_main_moves_the_block() {
         let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
         repository.import_state("a", &[(address, topic.clone())]);
         repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
+        // The user edits the block in its old place. A comment is harmless, but a new name isn't.
         repository.edit("a/main.tf", "\"sales\"\n", "\"sales\" # Harmless\n");
         assert_eq!(check(&repository, "--quiet").code, Some(0), "{address}");
         repository.edit("a/main.tf", r#"= "sales""#, r#"= "orders""#);
@@ -337,6 +340,7 @@ fn merge_conflict_is_reported_as_branch_behind_and_not_as_a_breaking_change() {
         it.edit("a/main.tf", "shop-logs", "shop-audit")
     });
     repository.import_state("a", &[("aws_s3_bucket.logs", bucket("audit"))]);
+    // The user adds a comment to the line that `main` changed, which causes the conflict.
     repository.edit("a/main.tf", "shop-logs\"", "shop-logs\" # keep");
     assert_eq!(repository.findings(SINCE), ["information branch-behind a"]);
     let report = check(&repository, "--format=text").out;
@@ -368,6 +372,7 @@ fn module_upgrade_on_main_does_not_hide_a_breaking_edit() {
         "a/.terraform/modules/modules.json",
         json!({ "Modules": [entry] }).to_string(),
     );
+    // The installed module creates a topic that is named by `var.name`.
     let module = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     repository.write("a/.terraform/modules/m/main.tf", module);
     repository.edit("a/main.tf", "sales", "orders");
@@ -399,7 +404,7 @@ fn partial_clone_finds_a_consumer_on_main_after_the_suggested_fetch() {
 }
 
 #[test]
-fn commands_from_the_error_and_the_ci_guide_both_complete_a_partial_clone() {
+fn git_commands_in_the_error_message_and_ci_guide_fetch_what_a_partial_clone_lacks() {
     let origin = Repository::new(&[("a", TOPIC)]);
     origin.git("config uploadpack.allowFilter true");
     origin.git("checkout -b change");
@@ -428,7 +433,7 @@ fn commands_from_the_error_and_the_ci_guide_both_complete_a_partial_clone() {
 /// A colleague has applied an open pull request, so the states contain the bucket `reports` and a
 /// lookup of the topic, which neither branch declares.
 #[test]
-fn state_that_is_ahead_of_main_warns_against_applying() {
+fn editor_warns_against_applying_if_state_has_resources_that_no_branch_declares() {
     let repository = branch_behind_main(&[("a", TOPIC), ("b", ""), ("c", BUCKET)], |it| {
         it.write("README", "")
     });
@@ -444,7 +449,7 @@ fn state_that_is_ahead_of_main_warns_against_applying() {
         "{shown:?}"
     );
 
-    // This fix would remove the colleague's bucket from the state.
+    // The "Keep the object" fix would remove the colleague's bucket from the state.
     assert!(
         !repository
             .action_titles("c/setup.tf")
@@ -468,7 +473,7 @@ fn state_that_is_ahead_of_main_warns_against_applying() {
 }
 
 #[test]
-fn consumer_on_main_of_another_workspace_folder_is_reported() {
+fn editor_reports_a_consumer_that_only_exists_on_main_of_another_open_repository() {
     let consumer_origin = Repository::new(&[("b", "")]);
     consumer_origin.write("b/main.tf", TOPIC_LOOKUP);
     consumer_origin.commit();

@@ -1,5 +1,6 @@
-//! Tests that reports and editor diagnostics stay short. The findings that one edit causes are
-//! grouped into a single *problem*, and its assumptions, help text and fixes aren't repeated.
+//! Tests how findings are presented in reports and in the editor. Findings with one cause are
+//! grouped so that nothing is repeated, help text points at that cause, and quick fixes and
+//! diagnostics only appear while they apply.
 //!
 //! `TOPIC` declares the SNS topic `sales`, and `TOPIC_LOOKUP` is a data source that reads it.
 //! `editor::list_problems` lists the editor's errors and warnings as `FILE:LINE SEVERITY CODE:
@@ -22,6 +23,7 @@ const MODULE_CALL: &str = indoc! {r#"
 /// Commits stacks `a` and `b`, which each create a bucket through the same module, and stack `web`,
 /// which reads both buckets.
 fn shared_module() -> Repository {
+    // Returns `MODULE_CALL` with a `name` argument added.
     let call = |name| MODULE_CALL.replace('}', &format!("  name = \"{name}\"\n}}"));
     let read = |name| format!("data \"aws_s3_bucket\" \"{name}\" {{ bucket = \"shop-{name}\" }}\n");
     let reads = read("a") + &read("b");
@@ -40,7 +42,7 @@ fn shared_module() -> Repository {
 }
 
 #[test]
-fn problem_in_two_stacks_prints_its_assumption_and_address_only_once() {
+fn module_edit_that_affects_two_stacks_prints_their_shared_notes_only_once() {
     let repository = shared_module();
     repository.edit("modules/m/main.tf", "shop-", "store-");
     // Neither stack has state, so both findings assume that `HEAD` is deployed.
@@ -67,6 +69,7 @@ fn line_that_causes_several_findings_shows_one_diagnostic_and_one_code_lens() {
 
 #[test]
 fn code_actions_at_a_deleted_block_do_not_target_its_neighbor() {
+    // The topic `news` follows `sales`, and moves up to its line when `sales` is deleted.
     let neighbor = TOPIC.replace("sales", "news");
     let both = format!("{TOPIC}{neighbor}");
     let repository = Repository::new(&[("a", &both), ("b", TOPIC_LOOKUP)]);
@@ -121,7 +124,7 @@ fn undoing_an_edit_clears_its_finding_before_the_next_analysis() {
 }
 
 #[test]
-fn imports_into_one_module_call_share_a_single_help_message() {
+fn findings_for_several_imports_into_one_module_share_a_single_help_message() {
     let repository = Repository::new(&[("a", MODULE_CALL)]);
     // An import can't fill in `triggers_replace`, so each of these would be replaced, and is
     // reported.
@@ -159,7 +162,7 @@ fn imports_into_one_module_call_share_a_single_help_message() {
 }
 
 #[test]
-fn duplicate_from_a_shared_module_says_that_its_block_is_shared() {
+fn duplicate_in_a_shared_module_warns_that_other_stacks_use_the_same_block() {
     let repository = Repository::new(&[("a", MODULE_CALL), ("b", MODULE_CALL)]);
     repository.write("modules/m/main.tf", TOPIC);
     let report = repository.run("check").out;
@@ -209,6 +212,7 @@ fn subnet_replaced_by_a_vpc_rename_suggests_a_moved_block_for_the_vpc() {
     "#};
     let consumer = remote_state("a") + instance;
     let repository = Repository::new(&[("a", network), ("b", &consumer)]);
+    // Rename `aws_vpc.old` to `aws_vpc.new`. The new `vpc_id` replaces the subnet.
     repository.edit("a/main.tf", "old", "new");
     // Adding the new subnet "beside the old one" is the advice for a deliberate replacement.
     for text in repository.report_and_diagnostics() {

@@ -61,7 +61,7 @@ fn assert_breaks_only_if_default_is_confirmed(
 }
 
 #[test]
-fn changed_tag_breaks_a_lookup_only_if_state_confirms_the_default() {
+fn changed_tag_breaks_a_lookup_only_if_state_shows_that_the_variable_default_was_used() {
     // `SUBNET_LOOKUP` finds the subnet by its tag, `Tier = "db"`.
     assert_breaks_only_if_default_is_confirmed(
         SUBNET_LOOKUP,
@@ -71,7 +71,7 @@ fn changed_tag_breaks_a_lookup_only_if_state_confirms_the_default() {
 }
 
 #[test]
-fn in_place_rename_breaks_a_lookup_only_if_state_confirms_the_default() {
+fn in_place_rename_breaks_a_lookup_only_if_state_shows_that_the_variable_default_was_used() {
     let reader = "data \"aws_api_gateway_rest_api\" \"x\" { name = \"sales-public\" }\n";
     assert_breaks_only_if_default_is_confirmed(
         reader,
@@ -81,7 +81,7 @@ fn in_place_rename_breaks_a_lookup_only_if_state_confirms_the_default() {
 }
 
 #[test]
-fn changed_output_type_breaks_a_consumer_only_if_state_confirms_the_default() {
+fn changed_output_type_is_breaking_only_if_state_shows_that_the_variable_default_was_used() {
     // `OUTPUTS` stands for the remote state outputs of `a`. The edit turns the list `ids` into a
     // map.
     assert_breaks_only_if_default_is_confirmed(

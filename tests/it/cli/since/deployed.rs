@@ -39,6 +39,7 @@ pub(super) const SUBNET_LOOKUP: &str = indoc! {r#"
 /// Returns the code of a stack with one resource, in whose `argument` the word `OUTPUTS` stands for
 /// the remote state outputs of stack `a`.
 pub(super) fn output_consumer(resource_type: &str, argument: &str) -> String {
+    // Keep only the `terraform_remote_state` block, without the `output` block that follows it.
     let state = remote_state("a");
     let (state, _) = state.split_once("output").unwrap();
     let argument = argument.replace("OUTPUTS", "data.terraform_remote_state.other.outputs");
@@ -108,7 +109,7 @@ fn consumer_of_a_subnet_id_is_reported_only_if_the_subnet_is_replaced() {
 }
 
 #[test]
-fn no_replacement_is_reported_if_the_deployed_value_is_unknown() {
+fn editing_an_argument_is_not_reported_as_a_replacement_if_its_deployed_value_is_unknown() {
     let consumer = output_consumer("aws_instance", "subnet_id = OUTPUTS.id");
     // The old CIDR block came from a variable without a value.
     let owner = NETWORK.replace("\"10.1.1.0/24\"", "var.range") + "variable \"range\" {}\n";
@@ -118,7 +119,8 @@ fn no_replacement_is_reported_if_the_deployed_value_is_unknown() {
         &[("var.range", "\"10.1.2.0/24\"", &NOTHING)],
     );
 
-    // With `ignore_changes`, the deployed CIDR block may differ from the one in the code.
+    // With `ignore_changes`, the deployed CIDR block may differ from the one in the code. The edit
+    // removes the `lifecycle` block and sets a new CIDR block.
     let ignoring = "lifecycle { ignore_changes = [cidr_block] }\n  cidr_block = \"10.1.1.0/24\"";
     let owner = NETWORK.replace(r#"cidr_block = "10.1.1.0/24""#, ignoring);
     assert_edits(
@@ -127,7 +129,8 @@ fn no_replacement_is_reported_if_the_deployed_value_is_unknown() {
         &[(ignoring, r#"cidr_block = "10.1.2.0/24""#, &NOTHING)],
     );
 
-    // The VPC may already exist, although its unknown `count` keeps it out of the assumed state.
+    // The VPC has `count = var.n`, which is unknown, and the edit sets it to 1. The VPC may already
+    // exist, so the subnet may keep its `vpc_id`.
     let owner = NETWORK
         .replace("\"main\" {", "\"main\" {\n  count = var.n")
         .replace("main.id", "main[0].id");
@@ -215,7 +218,8 @@ fn tag_lookup_warns_when_it_loses_its_match_or_becomes_ambiguous() {
     repository.edit("b/main.tf", "Tier", "Layer");
     assert_eq!(repository.new_findings(), ["information apply-order b"]);
 
-    // A lookup in an unknown account is assumed to run in the account of its only match.
+    // Comment out the consumer's account ID. A lookup in an unknown account is assumed to run in
+    // the account of its only match.
     repository.edit("b/setup.tf", "allowed_account_ids", "# ");
     repository.commit();
     repository.edit("a/main.tf", "Layer", "Tier");
@@ -224,6 +228,7 @@ fn tag_lookup_warns_when_it_loses_its_match_or_becomes_ambiguous() {
 
 #[test]
 fn replacement_warns_if_a_consumer_uses_the_id_through_a_data_source() {
+    // This lookup finds the subnet by the ID in the output of `a`, instead of by its tag.
     let by_output = SUBNET_LOOKUP.replace(
         r#"tags = { Tier = "db" }"#,
         "id = data.terraform_remote_state.other.outputs.id",
@@ -281,6 +286,8 @@ fn deleted_public_zone_breaks_its_lookup_despite_a_private_zone_of_that_name() {
           name = "acme.example"
         }
     "#};
+    // A second zone, `private`, with the same name and a `vpc` block. The consumer is a data source
+    // without a VPC, so it finds the public zone.
     let private = public.replace("public\" {", "private\" {\n  vpc { vpc_id = \"vpc-1\" }");
     assert_edits(
         &format!("{public}{private}"),
@@ -293,7 +300,7 @@ fn deleted_public_zone_breaks_its_lookup_despite_a_private_zone_of_that_name() {
 }
 
 #[test]
-fn uncertain_dependency_warns_unless_a_second_stack_could_be_the_owner() {
+fn dependency_guessed_from_a_name_or_backend_key_warns_unless_a_second_stack_also_matches() {
     // The module isn't installed, so only its `name` argument suggests that it creates the queue.
     let call = indoc! {r#"
         module "q" {
@@ -316,7 +323,8 @@ fn uncertain_dependency_warns_unless_a_second_stack_could_be_the_owner() {
         ],
     );
 
-    // Both state buckets are unknown, so only the key `net` connects the consumer with stack `a`.
+    // Both state buckets are unknown: the consumer takes its bucket from a variable, and the bucket
+    // of `a` is commented out. Only the backend key `net`, which `a` is given here, connects them.
     let reader =
         remote_state("net").replace("\"states\"", "var.states") + "variable \"states\" {}\n";
     let repository = Repository::new(&[("a", "output \"id\" { value = 1 }\n"), ("b", &reader)]);
@@ -332,7 +340,7 @@ fn uncertain_dependency_warns_unless_a_second_stack_could_be_the_owner() {
 }
 
 #[test]
-fn stacks_with_one_key_but_different_workspace_prefixes_have_separate_states() {
+fn stacks_with_one_backend_key_but_different_workspace_prefixes_have_separate_states() {
     let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     // Give both backends `key = "state"`, and turn their old keys into a `workspace_key_prefix`. If
     // they were taken for one state, `b` would not be reported as a consumer.
@@ -370,9 +378,11 @@ pub(super) fn count_plans(repository: &Repository, editor: &mut TestEditor) -> u
 fn keystroke_replans_only_the_edited_stack_even_if_others_have_changed() {
     let repository = Repository::new(&[
         ("own", "\n"),
+        // This stack looks up the topic named `a`.
         ("reader", &TOPIC_LOOKUP.replace("= \"sales", "= \"a")),
     ]);
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
+    // The module creates a topic that is named by `var.name`, and each caller passes its own name.
     repository.write("m/main.tf", &topic);
     for stack in ["a", "b", "c", "d", "e", "f"] {
         repository.add_stack(
@@ -404,13 +414,14 @@ fn keystroke_replans_only_the_edited_stack_even_if_others_have_changed() {
 }
 
 #[test]
-fn reverting_a_terragrunt_file_to_the_base_replans_nothing() {
+fn undoing_an_edit_to_a_terragrunt_file_reuses_the_plans_of_the_base_revision() {
     let repository = Repository::new(&[("reader", TOPIC_LOOKUP)]);
     let (root, unit) = (
         "inputs = { name = \"sales\" }\n",
         "include { path = \"../root.hcl\" }\n",
     );
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
+    // The topic is named by `var.name`, which `root.hcl` sets.
     repository.add_stack("a", &topic);
     repository.write("a/terragrunt.hcl", unit);
     repository.write("root.hcl", root);

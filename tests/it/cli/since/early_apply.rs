@@ -1,6 +1,7 @@
-//! Tests for edits that stack `a` applies before they are merged. Its plan is then empty, but
-//! `check --since` has to keep reporting the edit until the downstream stack `b` is fixed.
-//! Importing a state with the new values simulates the apply.
+//! Tests for changes whose effect depends on what the states show to be applied already. In most,
+//! stack `a` applies an edit before it is merged. Its plan is then empty, but `check --since` has
+//! to keep reporting the edit until the downstream stack `b` is fixed. Importing a state with the
+//! new values simulates the apply.
 //!
 //! `TOPIC` declares the SNS topic `sales`, and `TOPIC_LOOKUP` is a data source that reads it.
 //! `NETWORK` declares a VPC and a subnet tagged `Tier = "db"`, whose ID is the output `id`.
@@ -50,6 +51,7 @@ fn applied_rename_warns_until_the_consumer_uses_the_new_name() {
 
 #[test]
 fn applied_rename_warns_only_if_the_new_state_confirms_the_variable_default() {
+    // The topic has `name = var.n`, whose default is `sales`.
     let owner =
         TOPIC.replace(r#"= "sales""#, "= var.n") + "variable \"n\" { default = \"sales\" }\n";
     let repository = with_applied_reader(&owner);
@@ -66,11 +68,12 @@ fn applied_rename_warns_only_if_the_new_state_confirms_the_variable_default() {
 }
 
 #[test]
-fn applied_rename_warns_if_only_the_literal_part_of_the_name_changed() {
+fn applied_rename_warns_if_it_changes_the_literal_text_around_a_variable() {
     let owner =
         TOPIC.replace("= \"sales", "= \"sale${var.n}") + "variable \"n\" { default = \"s\" }\n";
     let repository = with_applied_reader(&owner);
-    // With the default `s`, the name changes from `sales` to `orders`.
+    // The name changes from `"sale${var.n}"` to `"order${var.n}"`, which is from `sales` to
+    // `orders` with the default `s`.
     repository.edit("a/main.tf", "sale$", "order$");
     repository.import_state("a", &[("aws_sns_topic.sales", topic("orders"))]);
     assert_eq!(repository.new_findings(), BREAKS_READER_WARNING);
@@ -193,10 +196,11 @@ fn applied_replacement_leaves_a_note_until_the_output_consumer_is_applied() {
 }
 
 #[test]
-fn consumer_is_reported_only_while_its_state_contains_the_old_arn() {
+fn consumer_of_a_replaced_topic_is_reported_only_while_its_state_contains_the_old_arn() {
     let owner = format!("{TOPIC}output \"id\" {{ value = aws_sns_topic.sales.arn }}\n");
     let alarm = output_consumer("aws_cloudwatch_metric_alarm", "ok_actions = [OUTPUTS.id]");
     let repository = Repository::new(&[("a", &owner), ("b", &alarm)]);
+    // Replace the topic `sales` with `pager`, in both its address and its name.
     repository.edit("a/main.tf", "sales", "pager");
     // Stack `a` is partly applied: the output has the new topic's ARN, but the old topic still
     // exists.
@@ -227,7 +231,8 @@ fn cached_state_is_still_used_after_its_stack_moves_to_another_directory() {
 }
 
 #[test]
-fn tfvars_edit_is_reported_only_if_state_confirms_its_old_value() {
+fn renaming_a_topic_in_tfvars_is_reported_only_if_the_old_name_matches_the_state() {
+    // The topic has `name = var.n`, which has no default.
     let owner = TOPIC.replace(r#"= "sales""#, "= var.n") + "variable \"n\" {}\n";
     let repository = with_applied_reader(&owner);
     // A second variable file must not hide the edit. The state has the name `sales`, so the edit

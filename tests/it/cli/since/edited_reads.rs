@@ -9,8 +9,8 @@ use super::*;
 
 const MISSING_OUTPUT: [&str; 1] = ["warning missing-output b"];
 
-/// Commits stack `a`, whose output is an object with the key `declared`, and stack `b`, which
-/// accesses it with `read`, such as `.old`. In the state of `a`, the key is always `new`.
+/// Commits stack `a`, whose output is `{ DECLARED = 1 }`, and stack `b`, which reads `outputs.id`
+/// followed by `read`, such as `.old`. In the state of `a`, the output is always `{ new = 1 }`.
 fn with_keys(declared: &str, read: &str) -> Repository {
     let owner = format!(r#"output "id" {{ value = {{ {declared} = 1 }} }}"#);
     let reader = remote_state("a").replace("outputs.id", &format!("outputs.id{read}"));
@@ -46,7 +46,7 @@ fn misspelled_output_key_is_reported_only_for_the_change_that_adds_it() {
 }
 
 #[test]
-fn since_lists_an_output_key_from_a_variable_default_as_not_checked() {
+fn reading_an_output_key_named_by_a_variable_default_is_listed_as_not_checked() {
     let repository = with_keys("new", ".new");
     // A pipeline may override the default, so the typo isn't a finding. The JSON report lists the
     // access as not checked instead, with the reason `unknown-read`.
@@ -59,7 +59,7 @@ fn since_lists_an_output_key_from_a_variable_default_as_not_checked() {
 }
 
 #[test]
-fn variable_in_the_plan_file_of_a_consumer_overrides_its_default() {
+fn output_key_that_a_consumer_reads_comes_from_its_plan_file_instead_of_the_variable_default() {
     let repository = with_keys("new", "[var.key]");
     repository.write("b/key.tf", r#"variable "key" { default = "new" }"#);
     repository.edit("a/main.tf", "new", "other");

@@ -24,7 +24,7 @@ const CONSUMER: &str = indoc! {r#"
 "#};
 
 #[test]
-fn deleted_topic_is_only_a_note_if_its_consumer_switches_to_another_parameter() {
+fn deleting_a_topic_is_only_a_note_once_its_consumer_reads_the_arn_from_another_ssm_parameter() {
     let repository = Repository::new(&[("a", TOPIC), ("b", CONSUMER)]);
     repository.import_state("a", &[("aws_sns_topic.sales", json!({ "arn": TOPIC_ARN }))]);
     repository.import_state(
@@ -35,9 +35,10 @@ fn deleted_topic_is_only_a_note_if_its_consumer_switches_to_another_parameter() 
         )],
     );
     repository.write("a/main.tf", "");
-    // Each case is an edit to the consumer, and the severity of the finding that remains.
+    // Each case is text to replace in `CONSUMER`, its replacement, and the severity of the finding
+    // that remains.
     for (old, new, severity) in [
-        // These edits don't affect `alarm_actions`.
+        // A comment in each block, an unused local and a new `period` don't affect `alarm_actions`.
         ("{\n", "{\n\n  # a comment\n", "warning"),
         (
             "locals {",
@@ -45,7 +46,8 @@ fn deleted_topic_is_only_a_note_if_its_consumer_switches_to_another_parameter() 
             "warning",
         ),
         ("60", "120", "warning"),
-        // These still read the same parameter.
+        // Renaming the data source, reading its other value attribute or adding a second action
+        // still reads the same parameter.
         ("topic", "label", "warning"),
         (
             "local.arn",

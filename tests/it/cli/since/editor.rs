@@ -1,6 +1,7 @@
-//! Tests that the language server compares with the base revision in the same way as `check
-//! --since`. The file starts with [`assert_same_problems`], which `Repository::run` calls to check
-//! the same for the edits in other tests.
+//! Tests how the language server compares with the base revision, as `check --since` does: which
+//! warnings it shows, on which lines, and when it runs Git. The file starts with
+//! [`assert_same_problems`], which `Repository::run` calls in other tests to check that the editor
+//! agrees with the command.
 //!
 //! `TOPIC` and `BUCKET` declare the topic `sales` and the bucket `shop-logs`, and `TOPIC_LOOKUP`
 //! reads the topic. Each stack sets its backend and AWS account in its `setup.tf`. `open_with`
@@ -171,7 +172,7 @@ fn with_reader() -> Repository {
 }
 
 #[test]
-fn warning_remains_after_a_commit_and_disappears_once_it_is_merged() {
+fn breaking_change_warning_remains_after_a_commit_and_disappears_once_it_is_merged() {
     let origin = with_reader();
     let repository = git::clone(&origin, "--quiet");
     repository.git("checkout -b change");
@@ -333,7 +334,7 @@ fn block_committed_after_the_state_was_cached_is_assumed_to_be_deployed() {
 }
 
 #[test]
-fn deleted_zone_in_an_unknown_account_warns_for_a_lookup_but_not_for_a_tag() {
+fn deleting_a_dns_zone_warns_if_another_stack_looks_it_up_but_not_if_a_tag_only_mentions_it() {
     let zone = indoc! {r#"
         resource "aws_route53_zone" "z" {
           name = "shop.example.com"
@@ -350,6 +351,7 @@ fn deleted_zone_in_an_unknown_account_warns_for_a_lookup_but_not_for_a_tag() {
         (tagged_with_zone_name, false),
     ] {
         let repository = Repository::new(&[("dns", zone), ("web", consumer)]);
+        // Comment out the account IDs, so that both accounts are unknown.
         for stack in ["dns", "web"] {
             repository.edit(&format!("{stack}/setup.tf"), "allowed_account_ids", "# ");
         }
@@ -414,7 +416,7 @@ fn deleting_a_removed_block_is_reported_on_its_former_line() {
 }
 
 #[test]
-fn diagnostic_appears_only_on_the_edited_value() {
+fn diagnostic_for_a_rename_appears_only_on_the_edited_part_of_the_name() {
     let call = indoc! {r#"
         module "m" {
           source = "../m"
@@ -437,7 +439,8 @@ fn diagnostic_appears_only_on_the_edited_value() {
     repository.commit();
     let attributes = json!({ "arn": TOPIC_ARN, "name": "sales" });
     let mut editor = TestEditor::start(repository.root());
-    // Each case edits one of the values that make up the topic's name, on the given line.
+    // The topic's name is `"${var.first}${var.second}"`. Each case edits one part of it, and gives
+    // the line of that edit.
     for (file, old, new, line) in [
         ("events/main.tf", "\"sa\"", "\"so\"", 3),
         ("events/main.tf", "\"les\"", "\"lt\"", 7),
@@ -482,6 +485,7 @@ fn removing_an_output_key_through_tfvars_is_reported_in_that_file() {
     repository.write("a.json", state.to_string());
     assert_eq!(repository.run("import-state a a.json").code, Some(0));
     let mut editor = TestEditor::start(repository.root());
+    // Delete the key `west`, which `b` reads from the output.
     editor.open_with("a/terraform.tfvars", &values.replace("  west = 2\n", ""));
     let problems = list_problems(&mut editor);
     assert!(
@@ -493,7 +497,7 @@ fn removing_an_output_key_through_tfvars_is_reported_in_that_file() {
 }
 
 #[test]
-fn unrelated_variable_file_does_not_hide_a_replacement() {
+fn rename_in_tfvars_is_reported_even_if_an_unrelated_tfvars_file_sets_the_same_variable() {
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     // A variable file in another stack can't affect the topic. One outside any stack might override
     // its name, so only `--since` can tell that the topic is replaced.

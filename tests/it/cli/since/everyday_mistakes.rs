@@ -94,7 +94,7 @@ fn copied_backend_file_warns_until_its_key_is_changed() {
 }
 
 #[test]
-fn deleting_a_possible_duplicate_names_the_other_stack_if_the_profiles_match() {
+fn deleting_a_topic_mentions_another_stack_that_declares_it_only_if_their_aws_profiles_match() {
     // The same profile suggests the same account, where `a` would destroy the topic of `billing`.
     // That isn't certain, so the check passes either way.
     for (profile, mentions_billing) in [("shop", true), ("other", false)] {
@@ -111,7 +111,7 @@ fn deleting_a_possible_duplicate_names_the_other_stack_if_the_profiles_match() {
 }
 
 #[test]
-fn name_built_with_format_is_a_possible_duplicate_of_the_same_interpolation() {
+fn names_built_with_format_and_with_interpolation_are_recognized_as_possible_duplicates() {
     let policy = |name| {
         formatdoc! {r#"
             variable "env" {{}}

@@ -35,7 +35,7 @@ fn with_encoded_name() -> Repository {
 }
 
 #[test]
-fn unchanged_filtered_file_supplies_its_values_to_both_revisions() {
+fn unchanged_tfvars_behind_a_git_filter_supplies_its_values_to_both_revisions() {
     let repository = with_encoded_name();
     assert_eq!(repository.run("affected --since=HEAD").out, "");
     // Delete the topic. Finding its consumer requires the name from the filtered file.
@@ -54,7 +54,7 @@ fn unchanged_filtered_file_supplies_its_values_to_both_revisions() {
 }
 
 #[test]
-fn findings_from_a_changed_filtered_file_are_reported_as_new_with_a_warning() {
+fn changing_tfvars_behind_a_git_filter_reports_its_findings_as_new_and_warns_about_the_filter() {
     let repository = with_encoded_name();
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);
@@ -78,7 +78,7 @@ fn findings_from_a_changed_filtered_file_are_reported_as_new_with_a_warning() {
 }
 
 #[test]
-fn editor_warns_that_it_cannot_compare_a_filtered_file_once_it_is_saved() {
+fn editor_warns_that_it_cannot_compare_a_file_behind_a_git_filter_once_it_is_saved() {
     let repository = with_encoded_name();
     let mut editor = TestEditor::builder(repository.root())
         .file_events(FileEvents::Manual)

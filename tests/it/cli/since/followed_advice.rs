@@ -1,5 +1,6 @@
-//! Tests that the help text of a finding fits the situation. Where a test follows the advice step
-//! by step, the check has to keep failing until the last step.
+//! Tests that the severity, help text and quick fixes of a finding fit the situation: shifted
+//! `count` indices, changed backend keys, renames, and copied stacks or `import` blocks. Where a
+//! test follows the advice step by step, the check has to keep failing until the last step.
 //!
 //! `TOPIC` and `BUCKET` declare the topic `sales` and the bucket `shop-logs`, and `TOPIC_LOOKUP`
 //! reads the topic. `bucket(NAME)` returns the state attributes of `shop-NAME`. Besides its
@@ -58,7 +59,7 @@ fn exit_code(repository: &Repository) -> Option<i32> {
 }
 
 #[test]
-fn a_shifted_count_index_fails_until_every_remaining_bucket_is_moved() {
+fn shifting_count_indices_fails_the_check_until_every_remaining_bucket_has_a_moved_block() {
     let repository = with_counted_buckets();
     // Removing the first name shifts the indices of the others, which replaces them. Adding new
     // buckets "beside the old one" would be the advice for a deliberate replacement.
@@ -128,13 +129,14 @@ fn shared_backend_key_is_reported_instead_of_the_deletions_that_it_implies() {
 #[test]
 fn a_new_backend_key_warns_until_every_workspace_is_migrated() {
     let repository = Repository::new(&[("a", WORKSPACE_TOPIC)]);
+    // Change the backend key.
     repository.edit("a/setup.tf", r#"= "a""#, r#"= "live/a""#);
     let migrate = |workspace: &str| {
         let topic = json!({ "arn": format!("{TOPIC_ARN}-{workspace}") });
         repository.import_state(&format!("a@{workspace}"), &[("aws_sns_topic.sales", topic)]);
     };
-    // The advice is to copy the state of every workspace. "Only if" belongs to the advice for a
-    // stack with a single state.
+    // The advice is to copy the state of every workspace. A stack with a single state would instead
+    // be told to fetch it first, and to copy it "Only if" none is found.
     for text in repository.report_and_diagnostics() {
         assert_contains_but_not(&text, "copy the state of each one", "Only if");
     }
@@ -159,6 +161,7 @@ fn duplicate_across_workspaces_suggests_using_terraform_workspace_in_the_name() 
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a@prod", &[("aws_sns_topic.sales", topic)]);
     repository.commit();
+    // Add the workspace `dev`, which would create the same topic as `prod`.
     repository.edit("gantrycd.hcl", "\"prod\"", r#""dev", "prod""#);
     assert_contains_but_not(
         &repository.run("check").out,
@@ -172,6 +175,7 @@ fn new_backend_key_advises_copying_all_workspaces_even_if_the_default_one_is_use
     let repository = Repository::new(&[("a", WORKSPACE_TOPIC)]);
     let topic = json!({ "arn": format!("{TOPIC_ARN}-default") });
     repository.import_state("a", &[("aws_sns_topic.sales", topic)]);
+    // Change the backend key. The advice must be the same as for named workspaces above.
     repository.edit("a/setup.tf", r#"= "a""#, r#"= "live/a""#);
     for text in repository.report_and_diagnostics() {
         assert_contains_but_not(&text, "copy the state of each one", "Only if");
@@ -206,7 +210,7 @@ fn secret_renamed_without_a_moved_block_warns_only_if_it_keeps_its_cloud_name() 
 }
 
 #[test]
-fn conflicting_bucket_policies_print_the_help_for_only_one_stack() {
+fn conflict_between_two_bucket_policies_prints_its_help_text_only_once() {
     let policy = "resource \"aws_s3_bucket_policy\" \"p\" { bucket = \"shop-logs\" }\n";
     let repository = Repository::new(&[("a", policy), ("b", policy)]);
     for stack in ["a", "b"] {
@@ -261,7 +265,7 @@ fn copied_stack_with_an_import_block_warns_even_if_its_account_is_unknown() {
 }
 
 #[test]
-fn handover_advice_mentions_the_import_block_of_the_old_owner_if_it_has_one() {
+fn advice_for_importing_another_stacks_table_mentions_any_import_block_left_in_that_stack() {
     for import in [IMPORT, ""] {
         let repository = with_applied_table(&format!("{TABLE}{import}"));
         // Stack `b` imports the table, which `a` still manages.
@@ -275,10 +279,10 @@ fn handover_advice_mentions_the_import_block_of_the_old_owner_if_it_has_one() {
 }
 
 #[test]
-fn leftover_import_for_another_workspace_fails_once_its_stack_is_edited() {
+fn import_block_that_would_pull_a_prod_table_into_dev_fails_the_check_once_its_stack_is_edited() {
     let table = TABLE.replace(r#"= "jobs""#, r#"= "jobs-${terraform.workspace}""#);
-    // The `import` block names the table of `prod`, so the empty workspace `dev` would import it
-    // too.
+    // The table is named `jobs-${terraform.workspace}`, but the `import` block has the fixed ID
+    // `jobs-prod`, so the empty workspace `dev` would import that table too.
     let code = table + &IMPORT.replace("\"jobs\"", "\"jobs-prod\"");
     let repository = Repository::new(&[("a", &code), ("b", "")]);
     let arn = "arn:aws:dynamodb:eu-west-1:111122223333:table/jobs-prod";
@@ -298,7 +302,7 @@ fn leftover_import_for_another_workspace_fails_once_its_stack_is_edited() {
 }
 
 #[test]
-fn copied_state_advises_removing_the_resource_from_the_new_stack() {
+fn resource_in_two_states_advises_removing_it_from_the_newly_added_stack() {
     // The advice must not depend on whether the copy sorts before or after `a`.
     for copy in ["0-copy", "z-copy"] {
         let repository = with_applied_table(TABLE);

@@ -1,6 +1,7 @@
-//! Tests that code which is already in the base revision, such as a colleague's work, isn't
-//! attributed to the user's edit. In particular, no quick fix may add `removed` or `import` blocks
-//! for it.
+//! Tests that findings and advice tell the user's own edit from code that was already there, such
+//! as a colleague's work, an existing duplicate, another environment's branch or an outdated
+//! submodule. In particular, no quick fix may add `removed` or `import` blocks for code that the
+//! user didn't edit.
 //!
 //! `TOPIC` and `BUCKET` declare the topic `sales` and the bucket `shop-logs`, and `TOPIC_LOOKUP`
 //! reads the topic. Besides its `main.tf`, each stack has a `setup.tf` that sets its AWS account
@@ -36,7 +37,7 @@ fn unchanged_block_in_another_environment_is_not_the_destination_of_a_move() {
 }
 
 #[test]
-fn already_committed_move_is_still_an_error_but_offers_no_quick_fix() {
+fn unfinished_move_that_is_already_committed_is_an_error_without_a_quick_fix() {
     let repository = Repository::new(&[("a", BUCKET), ("b", "")]);
     // The bucket is in the state of `a`, and its block is cut from there and pasted into `b`.
     apply_bucket(&repository);
@@ -79,7 +80,7 @@ fn already_committed_move_is_still_an_error_but_offers_no_quick_fix() {
 }
 
 #[test]
-fn keep_object_fix_skips_a_bucket_that_the_user_did_not_delete() {
+fn quick_fix_that_adds_removed_blocks_skips_a_bucket_that_the_user_did_not_delete() {
     let repository = Repository::new(&[("a", BUCKET)]);
     // A colleague applied `fines` from another branch, so it was never in this code. The "Keep the
     // object" fix must not remove it from the state.
@@ -157,9 +158,10 @@ fn resolving_a_duplicate_with_a_removed_block_is_not_an_unfinished_move() {
 }
 
 #[test]
-fn renaming_a_duplicate_within_a_stack_passes_if_it_was_never_created() {
-    // Creating a role with a taken name fails, whereas creating a topic adopts the existing one,
-    // which the rename would then destroy.
+fn renaming_one_of_two_identical_resources_passes_only_if_aws_would_have_refused_the_second() {
+    // Two blocks in one stack both use the name `api`, and the edit renames the second to `worker`.
+    // Creating a role with a taken name fails, so the rename is harmless whether or not the account
+    // is known. Creating a topic adopts the existing one, which the rename would then destroy.
     for (resource_type, has_account, exit_code) in [
         ("aws_iam_role", true, 0),
         ("aws_iam_role", false, 0),
@@ -185,7 +187,7 @@ fn renaming_a_duplicate_within_a_stack_passes_if_it_was_never_created() {
 }
 
 #[test]
-fn environment_branch_is_the_base_for_itself_and_for_branches_created_from_it() {
+fn editor_compares_with_origin_prod_on_the_prod_branch_and_on_branches_created_from_it() {
     let origin = Repository::new(&[("a", "")]);
     // The long-lived branch `prod` has its own backend key. Comparing it with `main` would report
     // that key as `abandoned-state`.

@@ -1,9 +1,10 @@
 //! Tests for dependencies and conflicts that are specific to Google Cloud and Azure, most of which
 //! `check --since` finds without state.
 //!
-//! The `same-slot` check reports two resources that manage a *slot*, which is a setting or name
-//! that only one can manage. `exclusive-list` reports a resource that would remove the list entries
-//! which others add. Exit code 1 means that the check found a conflict.
+//! The `same-slot` check reports two resources that claim something only one can have, such as a
+//! queue name in a namespace or a subnet's route table. We call that a *slot*. `exclusive-list`
+//! reports a resource that would remove the list entries which others add. Exit code 1 means that
+//! the check found a conflict.
 
 use indoc::{formatdoc, indoc};
 
@@ -71,12 +72,13 @@ fn iam_member_conflicts_with_a_binding_that_omits_its_service_account() {
           member  = MEMBER
         }
     "#};
-    // Both attributes can be predicted from `account_id`, before the service account exists.
+    // These expressions replace `MEMBER`. Both can be predicted from `account_id`, before the
+    // service account exists.
     for member in [
         "google_service_account.worker.member",
         r#""serviceAccount:${google_service_account.worker.email}""#,
     ] {
-        // A binding removes every member that it doesn't list.
+        // `listed` replaces `LISTED`. A binding removes every member that it doesn't list.
         for (listed, exit_code) in [("backup", 1), ("worker", 0)] {
             let repository = with_provider(GOOGLE, [&binding.replace("LISTED", listed), ""]);
             repository.write("b/main.tf", grant.replace("MEMBER", member));
@@ -102,8 +104,8 @@ fn renaming_one_of_two_duplicate_service_accounts_is_only_a_note() {
     "#};
     let consumer = remote_state("a") + grant;
     let repository = with_provider(r#"provider "google" {}"#, [accounts, &consumer]);
-    // Only one of the two can have been created, so the rename resolves a duplicate rather than
-    // breaking stack `b`, which reads the output.
+    // Change the `account_id` of `second` to `releaser`. Only one of the two can have been created,
+    // so this resolves a duplicate rather than breaking stack `b`, which reads the output.
     let second = r#""second" { account_id = "#;
     repository.edit(
         "a/main.tf",
@@ -247,7 +249,7 @@ fn declare_slots(key: &str) -> String {
 }
 
 #[test]
-fn resources_with_the_same_name_collide_only_under_the_same_parent() {
+fn child_resources_with_the_same_name_collide_only_under_the_same_parent_resource() {
     let repository = with_provider(&format!("{GOOGLE}\n{AZURE}"), [&declare_slots("100"), ""]);
     repository.write("b/main.tf", declare_slots("200"));
     assert_eq!(repository.findings("--only=same-slot"), NOTHING);
@@ -265,7 +267,7 @@ fn resources_with_the_same_name_collide_only_under_the_same_parent() {
 }
 
 #[test]
-fn subscription_association_conflicts_with_a_management_group_that_omits_it() {
+fn adding_a_subscription_to_a_management_group_conflicts_if_the_groups_own_list_omits_it() {
     let group = indoc! {r#"
         resource "azurerm_management_group" "shop" {
           name             = "shop"

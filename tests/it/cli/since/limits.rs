@@ -46,7 +46,7 @@ fn run_with_limits(
 }
 
 #[test]
-fn truncated_consumer_search_is_reported_by_check_only_if_an_object_is_deleted() {
+fn check_reports_hitting_the_evaluation_limit_only_if_it_needs_the_consumers_of_a_deleted_object() {
     let (repository, cache) = (
         Repository::new(&[("a", INSTANCE_PROFILE), ("b", ROLE)]),
         Example::empty(),
@@ -79,7 +79,7 @@ fn truncated_consumer_search_is_reported_by_check_only_if_an_object_is_deleted()
 }
 
 #[test]
-fn truncated_move_search_warns_only_if_a_resource_may_have_moved() {
+fn hitting_the_limit_on_move_candidates_warns_only_if_a_resource_may_have_moved_between_stacks() {
     let table = |name| {
         formatdoc! {r#"
             resource "aws_dynamodb_table" "t" {{
@@ -118,7 +118,7 @@ fn truncated_move_search_warns_only_if_a_resource_may_have_moved() {
 }
 
 #[test]
-fn move_from_a_deleted_sibling_stack_is_found_despite_the_origin_limit() {
+fn resource_moved_from_a_deleted_sibling_stack_is_found_even_with_too_many_candidate_stacks() {
     let key = "resource \"aws_kms_key\" \"main\" {}\n";
     let repository = Repository::new(&[
         ("dev/old", key),

@@ -52,7 +52,7 @@ fn assert_only_first_links(owner: &str, [linked, other]: [String; 2]) {
 }
 
 #[test]
-fn matching_name_links_stacks_only_if_the_resource_type_fits() {
+fn matching_name_creates_a_dependency_only_if_the_resource_types_match() {
     let named = |header| block(header, &[r#"name = "web-shop""#]);
     assert_only_first_links(
         &named(r#"resource "aws_cloudwatch_log_group""#),
@@ -70,7 +70,7 @@ fn matching_name_links_stacks_only_if_the_resource_type_fits() {
 }
 
 #[test]
-fn uninstalled_module_is_linked_only_through_its_name_argument() {
+fn dependency_on_an_uninstalled_module_is_inferred_only_from_its_name_argument() {
     // The module presumably creates the API `orders-api`, and only refers to `shop-apim`.
     let call = indoc! {r#"
         module "x" {
@@ -95,7 +95,7 @@ fn uninstalled_module_is_linked_only_through_its_name_argument() {
 }
 
 #[test]
-fn partly_unknown_name_links_stacks_only_if_it_contains_literal_text() {
+fn name_with_an_unknown_variable_creates_a_dependency_only_if_it_also_has_literal_text() {
     for (name, link_count) in [("\"shop-${var.env}\"", 1), ("var.env", 0)] {
         let [owner, consumer] = queue_and_lookup(name);
         assert_eq!(
@@ -107,7 +107,7 @@ fn partly_unknown_name_links_stacks_only_if_it_contains_literal_text() {
 }
 
 #[test]
-fn same_name_under_a_different_parent_does_not_link_stacks() {
+fn same_name_in_another_namespace_bucket_or_vault_creates_no_dependency() {
     // `MODE` stands for `resource` or `data`, and `PARENT` for a namespace, bucket or key vault.
     for template in [
         indoc! {r#"
@@ -151,7 +151,7 @@ fn same_name_under_a_different_parent_does_not_link_stacks() {
 }
 
 #[test]
-fn ambiguous_name_links_only_to_the_owner_in_the_same_environment() {
+fn lookup_that_matches_two_stacks_depends_only_on_the_one_in_its_environment() {
     let [owner, consumer] = queue_and_lookup(r#""jobs-${var.env}""#);
     // Both owners match, so the directory decides. `lab` has no owner, so `lab/web` isn't linked.
     let stacks = [

@@ -58,7 +58,7 @@ impl Repository {
 
 #[test]
 #[ignore = "slow"]
-fn changed_backend_is_reported_until_the_new_address_contains_the_state() {
+fn changed_backend_is_reported_until_the_state_has_been_migrated() {
     // Change the backend's key, its bucket or its type.
     for (old, new) in [(KEY, NEW_KEY), ("states", "other"), ("s3", "oss")] {
         for has_cached_state in [false, true] {
@@ -106,7 +106,7 @@ fn unreadable_backend_block_is_not_mistaken_for_a_changed_backend() {
 }
 
 #[test]
-fn empty_state_at_the_new_address_confirms_that_resources_will_be_recreated() {
+fn empty_state_at_a_new_backend_key_confirms_that_resources_will_be_recreated() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.edit("a/setup.tf", KEY, NEW_KEY);
     let text = repository.run("check --since=HEAD").out;
@@ -338,6 +338,7 @@ fn changes_that_need_no_state_migration_are_not_reported() {
 
 #[test]
 fn new_workspace_key_prefix_is_reported_only_if_the_stack_uses_workspaces() {
+    // The topic has `name = terraform.workspace`.
     let named = TOPIC.replace(r#"= "sales""#, "= terraform.workspace");
     // The prefix doesn't apply to the default workspace. Referring to `terraform.workspace` shows
     // that the stack has others.
@@ -360,8 +361,8 @@ fn moved_terragrunt_unit_is_recognized_by_its_module_source_and_inputs() {
             "{TERRAGRUNT_UNIT}terraform {{ source = {source:?} }}\ninputs = {{ name = {name:?} }}\n"
         )
     };
-    // With a new version but the same inputs, it is the same unit. With other inputs, it is a new
-    // one.
+    // With a new version but the same inputs, it is the same unit, whose old state is abandoned.
+    // With other inputs, it is a new unit, so nothing is reported.
     for (new, count) in [(unit("v2", "orders"), 1), (unit("v1", "billing"), 0)] {
         let repository = Repository::new(&[]);
         repository.write("root.hcl", TERRAGRUNT_ROOT);

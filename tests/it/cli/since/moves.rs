@@ -39,7 +39,7 @@ fn import_states(repository: &Repository, extra: &[(&str, Value)]) {
 }
 
 #[test]
-fn move_is_reported_without_state_but_its_fix_asks_for_state() {
+fn move_between_stacks_is_reported_without_state_but_needs_state_to_be_finished() {
     let expected = [
         "warning unfinished-move orders",
         "warning unfinished-move shop",
@@ -67,7 +67,7 @@ fn block_that_already_existed_in_the_other_stack_is_not_a_move() {
 }
 
 #[test]
-fn check_and_affected_fail_until_finish_move_has_written_the_blocks() {
+fn check_and_affected_fail_until_finish_move_writes_the_import_and_removed_blocks() {
     let repository = cut_and_paste(TABLE);
     import_states(&repository, &[]);
     let apply_order = "affected --since=main --order";
@@ -119,7 +119,7 @@ fn finish_move_writes_nothing_if_one_of_the_moves_is_refused() {
 }
 
 #[test]
-fn finish_move_names_a_table_that_will_still_be_destroyed() {
+fn finish_move_warns_that_a_table_pasted_under_another_name_will_still_be_destroyed() {
     // The pasted table is named `sales`, so it doesn't take over the table `orders` in the state.
     let repository = cut_and_paste(&TABLE.replace("= \"orders", "= \"sales"));
     import_states(&repository, &[]);
@@ -131,7 +131,7 @@ fn finish_move_names_a_table_that_will_still_be_destroyed() {
 }
 
 #[test]
-fn baselined_move_fails_again_if_the_stack_also_destroys_a_bucket() {
+fn baseline_for_an_unfinished_move_does_not_cover_a_second_moved_resource() {
     let repository = cut_and_paste(TABLE);
     import_states(&repository, &[]);
     repository.run("check --write-baseline known.json");

@@ -141,6 +141,7 @@ fn existing_duplicate_revealed_by_a_settings_edit_is_not_new() {
     assert_eq!(repository.new_findings(), NOTHING);
     repository.commit();
 
+    // Renaming the stack, in the settings too, doesn't make the duplicate new either.
     repository.rename("b", "c");
     repository.edit("gantrycd.hcl", "\"b\"", "\"c\"");
     assert_eq!(repository.new_findings(), NOTHING);
@@ -209,7 +210,7 @@ fn deleted_topic_still_warns_after_its_consumer_renames_an_unset_variable() {
 }
 
 #[test]
-fn edited_default_is_reported_only_if_the_state_matches_the_old_default() {
+fn editing_a_variable_default_is_breaking_only_if_the_state_matches_the_old_default() {
     let named = indoc! {r#"
         variable "name" {
           default = "OLD"
@@ -227,8 +228,9 @@ fn edited_default_is_reported_only_if_the_state_matches_the_old_default() {
           name = "sales"
         }
     "#};
-    // Each case is the owner's code, the topic's instance key in the state, the old and new
-    // defaults, and whether the edit is predicted to break the consumer.
+    // Each case is the owner's code, the topic's instance key in the state, the defaults that
+    // replace `OLD` before and after the edit, and whether the edit is predicted to break the
+    // consumer.
     for (content, key, [old, new], is_reported) in [
         (named, "", ["sales", "orders"], true),
         // The state has the name `sales`, so a pipeline must be overriding the default.
@@ -278,7 +280,7 @@ fn edited_topic_name_is_reported_only_if_state_confirms_the_variable_default() {
 }
 
 #[test]
-fn edited_count_is_reported_only_if_the_state_confirms_the_default() {
+fn editing_a_count_condition_is_breaking_only_if_state_proves_the_value_of_its_variable() {
     // The topic exists, which proves the value of `var.env` for `==` but not for `!=`.
     for (condition, is_reported) in [(r#"== "dev""#, true), (r#"!= "test""#, false)] {
         let owner = formatdoc! {r#"
@@ -318,14 +320,16 @@ fn deleting_an_import_block_does_not_make_an_existing_duplicate_new() {
     assert_eq!(repository.findings("").len(), 2);
     assert_eq!(repository.findings("--since HEAD"), NOTHING);
 
-    // This state lacks the account, so the import was never applied, and deleting it makes `b`
-    // create a second one.
+    // This state lacks the Cosmos DB account, so the import was never applied, and deleting the
+    // `import` block makes `b` create a second account.
     repository.import_state("b", &[("aws_sns_topic.t", json!({ "arn": TOPIC_ARN }))]);
     assert_ne!(repository.findings("--since HEAD"), NOTHING);
 }
 
 #[test]
 fn renaming_a_resource_does_not_make_an_existing_duplicate_in_its_stack_new() {
+    // Returns the block `aws_sns_topic.LABEL`. Its `name` is always `sales`, so any two are
+    // duplicates.
     let topic = |label: &str| TOPIC.replacen("sales", label, 1);
     // Test with a known account, and with its ID commented out. Within one stack, it is the same
     // account either way.
