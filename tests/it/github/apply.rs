@@ -1,12 +1,14 @@
 //! Tests for `github plan` and `github apply` when the API is working normally.
 //!
-//! A `Sandbox` pairs a settings file with an initially empty repository on a fake GitHub.
-//! `Sandbox::documented` sets up the example in `docs/guide/github.md`, and `numbered_variables(N)`
-//! is a file that declares `V00`, `V01` and so on, all set to 1.
+//! `Sandbox::new` writes a settings file to the path `HCL` or `YAML`, and pairs it with an empty
+//! repository on a fake GitHub. `sandbox.repository()` gives access to that repository, and its
+//! `environment(NAME)` finds or creates an environment. `Sandbox::documented` sets up the example
+//! in `docs/guide/github.md`. `numbered_variables(N)` is a file that sets `V00`, `V01` and so on to
+//! 1.
 //!
 //! `converge(OPTIONS)` applies the settings, asserts that a second apply changes nothing, and
-//! returns the first run. Its `lines` are the requests as `METHOD PATH BODY`, and its `writes` omit
-//! the `GET`s. `assert_fails` takes an exit code and a fragment of the error.
+//! returns the first run. A run's `lines` are its requests as `METHOD PATH BODY`, and its `writes`
+//! omit the `GET`s. `assert_fails` takes an exit code and a fragment of the error.
 
 use gantrycd_support::{terminal::Terminal, tools};
 use indoc::indoc;
@@ -15,7 +17,7 @@ use serde_json::{Value, json};
 use crate::github::*;
 
 #[test]
-fn documented_example_prints_the_documented_plan() {
+fn applying_the_example_settings_file_prints_the_plan_shown_in_the_guide() {
     let apply = Sandbox::documented().converge("");
     let applied = indoc! {"
 
@@ -29,6 +31,7 @@ fn documented_example_prints_the_documented_plan() {
     "};
     assert_eq!(
         apply.out,
+        // The guide's code block that starts with this command shows the plan.
         documented_block("console\n$ gantrycd-ls github plan") + applied
     );
     // Only the field that differs is sent.
@@ -40,6 +43,8 @@ fn documented_example_prints_the_documented_plan() {
 
 #[test]
 fn missing_environment_is_created_before_its_variables() {
+    // The guide's YAML example declares the repository variable `AWS_REGION`, and the environment
+    // `production` with the variable `REALM`.
     let apply = Sandbox::new(YAML, &documented_block("yaml")).converge("");
     let requests = [
         "GET environments?per_page=100",
@@ -83,7 +88,7 @@ fn only_option_limits_the_apply_to_the_given_kinds_of_settings() {
             r#"POST environments/staging/variables {"name":"A","value":"1.10"}"#,
         ]
     );
-    // The environment takes one write, and its variable takes another.
+    // On an empty repository, creating the environment takes one write, and its variable another.
     assert_eq!(
         Sandbox::new(HCL, file)
             .converge("--only environments")
@@ -101,7 +106,7 @@ fn only_option_limits_the_apply_to_the_given_kinds_of_settings() {
 }
 
 #[test]
-fn pruning_deletes_only_from_the_lists_that_the_file_manages() {
+fn pruning_deletes_variables_or_environments_only_if_the_settings_file_has_that_section() {
     // On GitHub, the repository and the environments `managed`, `unmanaged` and `other` each have a
     // variable `X`. The file omits `other`, and only has a `variables` list for `managed`.
     let items = "[{ name: managed, variables: [] }, { name: unmanaged }]";
@@ -126,7 +131,7 @@ fn pruning_deletes_only_from_the_lists_that_the_file_manages() {
             "--prune",
             environment_deletions,
         ),
-        // Without the option, only a list with `prune: true` is pruned, unless `--no-prune` is set.
+        // Without `--prune`, only a list with `prune: true` is pruned. `--no-prune` overrides that.
         (&format!("environments: {items}\nvariables: []"), "", &[]),
         (&prunes_variables, "", repository_deletions),
         (&prunes_variables, "--no-prune", &[]),
@@ -153,7 +158,7 @@ fn pruning_deletes_only_from_the_lists_that_the_file_manages() {
 }
 
 #[test]
-fn environments_are_synced_before_variables_and_each_kind_deletes_last() {
+fn environments_are_applied_before_variables_and_deletions_come_last_in_each_group() {
     // GitHub treats `CAFÉ ` and `cafe` as the same environment.
     let file = indoc! {"
         environments:
@@ -185,7 +190,7 @@ fn environments_are_synced_before_variables_and_each_kind_deletes_last() {
 }
 
 #[test]
-fn requests_are_sent_only_for_the_settings_that_the_file_manages() {
+fn apply_reads_only_declared_settings_and_writes_only_those_that_differ() {
     // `labels` belongs to other tools that share the file, so there is nothing to read.
     assert_eq!(
         Sandbox::new(YAML, "labels: []").converge("--prune").lines(),
@@ -225,13 +230,14 @@ fn requests_are_sent_only_for_the_settings_that_the_file_manages() {
 }
 
 #[test]
-fn default_protection_rules_apply_cleanly_on_a_billing_plan_that_lacks_them() {
+fn zero_wait_timer_and_empty_reviewers_apply_even_if_the_billing_plan_lacks_those_features() {
     let file = "environments: [{ name: a, wait_timer: 0, reviewers: [], deployment_branch_policy: \
                 protected }]";
     let sandbox = Sandbox::new(YAML, file);
     // This billing plan rejects any request that sets a wait timer or reviewers, even to nothing.
     sandbox.github().has_small_plan = true;
     sandbox.converge("");
+    // A real wait timer has to be sent, so GitHub's refusal is reported.
     sandbox
         .checkout
         .write(YAML, file.replace("wait_timer: 0", "wait_timer: 5"));
@@ -365,7 +371,7 @@ fn apply_in_a_terminal_proceeds_only_after_typing_yes() {
 }
 
 #[test]
-fn apply_writes_the_new_values_to_a_private_gitignored_cache() {
+fn apply_caches_the_variable_values_in_a_private_gitignored_file() {
     let sandbox = Sandbox::documented();
     // Run from a subdirectory, where the command still has to find the settings and the cache.
     sandbox.run_command(
@@ -408,7 +414,7 @@ fn apply_writes_the_new_values_to_a_private_gitignored_cache() {
 }
 
 #[test]
-fn planning_another_repository_does_not_write_the_cache() {
+fn plan_caches_variable_values_only_for_the_repository_that_is_checked_out() {
     let sandbox = Sandbox::documented();
     // `GITHUB_REPOSITORY` names the checkout's own repository, and is compared ignoring case.
     for (own_repository, is_written) in [("acme/other", false), ("Acme/Infra", true)] {
@@ -422,7 +428,9 @@ fn planning_another_repository_does_not_write_the_cache() {
 }
 
 #[test]
-fn omitted_branches_or_tags_list_keeps_its_existing_patterns() {
+fn deployment_policy_that_omits_branches_or_tags_keeps_those_patterns_on_github() {
+    // GitHub starts with a branch pattern and a tag pattern, both named `old`. Each case is the
+    // policy in the file, and the patterns that GitHub ends up with.
     for (policy, expected) in [
         ("branches: [new]", &["branch new", "tag old"][..]),
         ("tags: [new]", &["branch old", "tag new"]),
@@ -441,7 +449,7 @@ fn omitted_branches_or_tags_list_keeps_its_existing_patterns() {
 }
 
 #[test]
-fn the_previous_reviewers_are_restored_if_github_drops_all_new_ones() {
+fn previous_environment_reviewers_are_restored_if_github_drops_all_new_ones() {
     let file =
         "environments: [{ name: a, reviewers: [{ user: stranger }], prevent_self_review: true }]";
     let warning = "The environment has no reviewers, so deployments need no approval";

@@ -46,13 +46,14 @@ fn export_prints_or_creates_a_file_with_environments_and_variables() {
             format!("Created {path}.\n")
         );
         assert_eq!(sandbox.checkout.read(path), expected);
-        // Applying the exported file changes nothing.
+        // Applying the exported file (`converge`) writes nothing to GitHub.
         assert_eq!(sandbox.converge("--prune").writes(), NO_REQUESTS);
     }
 }
 
 #[test]
 fn export_sends_each_request_only_once() {
+    // The example in the guide has variables and two environments. `lines` lists the requests.
     let requests = Sandbox::documented().succeed("export").lines();
     let distinct = BTreeSet::from_iter(&requests);
     assert_eq!((requests.len(), distinct.len()), (5, 5));
@@ -87,7 +88,7 @@ fn check_write(path: &'static str, diff: &str) {
 }
 
 #[test]
-fn write_keeps_comments_order_and_spelling_in_hcl() {
+fn updating_an_hcl_settings_file_preserves_its_comments_and_formatting() {
     // Names keep their case, keys keep their order, and a new key goes last.
     check_write(
         HCL,
@@ -142,7 +143,7 @@ fn write_keeps_comments_order_and_spelling_in_hcl() {
 }
 
 #[test]
-fn write_keeps_comments_order_and_spelling_in_yaml() {
+fn updating_a_yaml_settings_file_preserves_its_comments_and_formatting() {
     // Block values are replaced, while comments and the unrelated key `labels` stay.
     check_write(
         YAML,
@@ -193,7 +194,7 @@ fn write_keeps_comments_order_and_spelling_in_yaml() {
 }
 
 #[test]
-fn write_leaves_a_file_unchanged_if_an_edit_could_damage_it() {
+fn export_refuses_to_update_a_settings_file_that_it_cannot_edit_safely() {
     for (text, error) in [
         // The file is invalid to begin with.
         (
@@ -246,7 +247,7 @@ fn write_leaves_a_file_unchanged_if_an_edit_could_damage_it() {
 }
 
 #[test]
-fn variable_that_contains_the_token_is_not_exported() {
+fn export_fails_if_a_variable_contains_the_github_token() {
     let sandbox = with_production(HCL, "");
     sandbox.repository().environment("production").variables = variables(&format!("A=x{TOKEN}"));
     for command in ["export", "export --write"] {

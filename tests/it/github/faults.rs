@@ -1,14 +1,16 @@
-//! Tests how the `github` commands handle API errors, rate limits and redirects. They exit with 1
-//! if a change fails, and with 2 if they couldn't get as far as a plan.
+//! Tests how the `github` commands handle API errors, rate limits, redirects and untrusted
+//! responses. They exit with 1 if a change fails, and with 2 if they couldn't get as far as a plan.
 //!
 //! A `Sandbox` pairs a settings file with a fake GitHub. `Sandbox::documented` sets up the example
-//! in `docs/guide/github.md`, and `numbered_variables(N)` is a file that declares `V00`, `V01` and
-//! so on, all set to 1.
+//! in `docs/guide/github.md`, and `numbered_variables(N)` is a file that sets `V00`, `V01` and so
+//! on to 1. `assert_fails` takes an exit code and a fragment of the error.
 //!
-//! `Sandbox::inject` picks a fault by the request's zero-based number, `at`. With a file that
-//! declares one variable, request 0 lists the variables and request 1 creates it. `Fault::Reject`
-//! responds without processing the request, while the other faults strike after it has been
-//! processed.
+//! `Sandbox::inject` picks a fault for each request of the next run, usually by its zero-based
+//! number, `at`. With one variable, request 0 lists the variables and request 1 creates it.
+//!
+//! `Fault::Reject` sends the given response without processing the request. The other faults
+//! process it first: `Disconnect` then closes the connection, `Silence` never responds, and `Race`
+//! processes it again, as if another client had been faster.
 
 use std::thread;
 use std::time::Duration;
@@ -23,7 +25,7 @@ fn reject(status: u16, message: &str) -> Fault {
 }
 
 /// Returns a sandbox in which `apply` sends every kind of request.
-fn with_all_requests() -> Sandbox {
+fn sandbox_with_every_request_kind() -> Sandbox {
     let sandbox = Sandbox::documented();
     let mut repository = sandbox.repository();
     let production = repository.environment("production");
@@ -45,14 +47,16 @@ fn unapplied_changes(run: &Run) -> Vec<String> {
 }
 
 #[test]
-fn fault_at_any_request_is_reported_accurately_and_the_next_apply_finishes() {
-    // A run without faults provides the number of requests and the expected end result.
-    let undisturbed = with_all_requests();
+fn apply_with_a_failing_request_reports_the_unapplied_changes_and_a_rerun_completes_them() {
+    // A run without faults provides the number of requests and the expected end result. `converge`
+    // applies the settings, and asserts that nothing is left to do.
+    let undisturbed = sandbox_with_every_request_kind();
     let count = undisturbed.converge("").requests.len();
     assert_eq!(count, 18);
-    // Injects `fault` at one request. `fails` says whether the run should fail as a result.
+    // Injects `fault` at request `number`. `fails` receives that request, and says whether `apply`
+    // should fail as a result.
     let check = |number: usize, fault: Fault, fails: fn(&Request) -> bool| {
-        let sandbox = with_all_requests();
+        let sandbox = sandbox_with_every_request_kind();
         // Writes stay invisible for just under the second that the client allows for.
         sandbox.github().read_delay = Duration::from_millis(900);
         let context = format!("{fault:?} at request {number}");
@@ -107,8 +111,9 @@ fn failed_apply_prints_the_documented_error_and_the_remaining_changes() {
     let sandbox = Sandbox::documented();
     sandbox.github().missing_permission = Some(("actions_variables=write", 403));
     let run = sandbox.run("apply --yes");
+    // Skip the plan, which ends with `… to delete.`, and keep the progress report after it.
     let (_, progress) = run.out.split_once("to delete.\n\n").unwrap();
-    // Interleave stderr with stdout as a terminal would show them.
+    // Insert the error at the first blank line, where a terminal would show it.
     let terminal = progress.replacen("\n\n", &format!("\n{}\n", run.err), 1);
     assert_eq!(
         terminal,
@@ -134,7 +139,7 @@ fn missing_permission_is_not_mistaken_for_a_missing_environment() {
 
 #[test]
 #[ignore = "slow"]
-fn unanswered_write_is_confirmed_by_a_read_after_30_seconds() {
+fn write_request_that_times_out_is_verified_by_reading_the_setting_back() {
     let sandbox = Sandbox::new(YAML, &numbered_variables(1));
     let run = sandbox
         .inject(|at, _| (at == 1).then_some(Fault::Silence))
@@ -147,7 +152,7 @@ fn unanswered_write_is_confirmed_by_a_read_after_30_seconds() {
 }
 
 #[test]
-fn unconfirmed_write_is_reported_as_uncertain_after_three_failed_reads() {
+fn write_is_reported_as_possibly_applied_if_its_response_is_lost_and_reading_back_fails() {
     let sandbox = Sandbox::new(YAML, &numbered_variables(1));
     let run = sandbox
         .inject(|at, _| (at > 0).then_some(Fault::Disconnect))
@@ -181,6 +186,7 @@ fn short_rate_limit_is_waited_out_but_a_long_or_persistent_one_fails() {
         (0, "Reached GitHub's rate limit. Waiting 1 s.\n")
     );
     assert!(run.requests[2].time - run.requests[1].time >= Duration::from_secs(1));
+    // Each case is the `Retry-After` of every response, the number of requests sent, and the error.
     for (seconds, requests, error) in [
         // The limit persists through the first attempt and five retries.
         ("0", 6, "Slow down"),
@@ -197,8 +203,8 @@ fn short_rate_limit_is_waited_out_but_a_long_or_persistent_one_fails() {
 
 #[test]
 fn more_than_60_writes_are_throttled_to_one_per_second() {
-    // The environment and its two patterns bring the total to 61 writes. Requests 2 and 3 are the
-    // first two, and rejecting the second ends the run early.
+    // 58 variables, an environment and its two patterns make 61 writes. Requests 2 and 3 are the
+    // first two writes, and rejecting the second only serves to end the run early.
     let patterns = "environments: [{ name: a, deployment_branch_policy: { tags: [a, b] } }]";
     let sandbox = Sandbox::new(YAML, &(numbered_variables(58) + patterns));
     let run = sandbox

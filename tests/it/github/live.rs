@@ -34,6 +34,7 @@ fn settings_are_created_changed_and_deleted_on_github() {
 
 #[test]
 fn settings_are_created_changed_and_deleted_on_the_fake() {
+    // A `Sandbox` starts a fake GitHub, and `environment` returns the variables that point at it.
     create_change_and_delete(&Sandbox::new(HCL, "").environment(), Duration::ZERO);
 }
 
@@ -58,9 +59,11 @@ fn create_change_and_delete(env_vars: &[(&str, &str)], read_delay: Duration) {
     };
     // The scenario prunes everything, so it must not run on a repository that is in use.
     assert_eq!(run("github export"), "", "the repository has settings");
+    // The second version changes the branch pattern, both variables' values and the wait timer.
     let changed = CREATED
         .replace("main", "trunk")
         .replace("timer: 1", "timer: 2");
+    // The third version deletes everything, so its export is empty.
     for (file, exported) in [
         (CREATED, CREATED),
         (&changed, &changed),

@@ -51,7 +51,7 @@ fn check_ignores_a_settings_file_for_another_tool_but_plan_rejects_it() {
 }
 
 #[test]
-fn check_reports_mistakes_in_a_settings_file_that_has_our_sections() {
+fn check_reports_mistakes_in_a_settings_file_that_declares_environments_or_variables() {
     for settings in [
         // `wait_timer` is misspelled.
         "labels: []\nenvironments: [{ name: a, wait_timr: 1 }]",

@@ -63,7 +63,7 @@ fn host_and_token_are_looked_up_with_git_ssh_and_gh_only() {
 /// Git sets `GIT_DIR` or `GIT_COMMON_DIR` when it runs a hook, which may then run gantrycd-ls in
 /// a different repository.
 #[test]
-fn git_dir_of_another_repository_does_not_determine_the_host() {
+fn github_host_comes_from_the_current_checkout_even_if_git_dir_points_elsewhere() {
     let (sandbox, other) = (Sandbox::new(YAML, "variables: []"), Example::empty());
     // Replace the sandbox's placeholder `.git` with a real repository.
     sandbox.checkout.remove(".git/HEAD");
@@ -96,7 +96,7 @@ fn git_dir_of_another_repository_does_not_determine_the_host() {
 }
 
 #[test]
-fn programs_in_the_repository_are_never_run() {
+fn git_ssh_and_gh_executables_inside_the_checkout_are_never_run() {
     let sandbox = Sandbox::new(YAML, "variables: []");
     write_stubs(&sandbox.checkout, "github.com");
     // The relative `PATH` entry points into the checkout. Any stub that ran would create `calls`.

@@ -98,6 +98,7 @@ fn declare(
 ) -> Vec<(&'static str, Value)> {
     let mut sections = Vec::new();
     for section in ["variables", "environments"] {
+        // Leave the section out one time in four.
         if random.below(4) == 0 {
             continue;
         }
@@ -145,6 +146,8 @@ fn random_sandbox(random: &mut Random, option: &str) -> (Sandbox, Repository) {
         } else {
             format!("{value:#}")
         };
+        // HCL also needs its template sequences escaped, and YAML needs continuation lines
+        // indented.
         file += &match path {
             HCL => format!(
                 "{name} = {}\n",
@@ -181,7 +184,7 @@ fn apply_changes_exactly_the_managed_settings_and_leaves_an_empty_plan() {
 
 #[test]
 #[ignore = "slow"]
-fn applying_a_file_updated_by_export_recreates_the_repository() {
+fn applying_an_exported_file_to_an_empty_repository_recreates_all_settings() {
     for seed in 0..80 {
         let random = &mut Random(seed);
         let (sandbox, _) = random_sandbox(random, "");

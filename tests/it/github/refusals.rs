@@ -48,8 +48,9 @@ fn apply_fails_if_a_tag_pattern_clashes_with_a_branch_pattern_of_the_same_name()
 
 #[test]
 fn misspelled_reviewer_fails_the_plan() {
-    // `accepted` is the header in which GitHub names the permissions that the request needs.
-    for (reviewer, accepted, help) in [
+    // Each case is the kind of reviewer, the permissions that GitHub's 404 response says the
+    // request needs, and the advice in our error.
+    for (reviewer, needed_permissions, help) in [
         (
             "team",
             "members=read",
@@ -65,7 +66,8 @@ fn misspelled_reviewer_fails_the_plan() {
         let sandbox = Sandbox::new(YAML, &format!("environments: {items}"));
         for command in ["plan", "apply --yes"] {
             let missing = Response::error(404, "Not Found");
-            let missing = Fault::Reject(missing.with("x-accepted-github-permissions", accepted));
+            let missing =
+                Fault::Reject(missing.with("x-accepted-github-permissions", needed_permissions));
             sandbox
                 .inject(move |_, request| request.path.ends_with("typo").then(|| missing.clone()));
             let run = sandbox.run(command);
@@ -87,7 +89,7 @@ fn prevent_self_review_needs_a_reviewer_in_the_file_or_on_github() {
         run.assert_fails(2, "environment a: `prevent_self_review` needs a reviewer");
         assert_eq!(run.writes(), [""; 0]);
     }
-    // A reviewer that is only set on GitHub is enough, so `apply` now succeeds.
+    // A reviewer that is only set on GitHub is enough, so applying (`converge`) now succeeds.
     sandbox.repository().environment("a").reviewers = [ADA].into();
     sandbox.converge("");
 }

@@ -38,12 +38,14 @@ fn backend_config_derived_from_a_workflow_fetches_the_same_state_as_the_pipeline
 /// Runs `gantrycd-ls init` and `refresh` in one copy of a repository and the workflow's `terraform
 /// init` in another, and asserts that both arrive at the same bucket and key.
 fn compare_with_pipeline(tool: Tool) {
-    // `file` and `block` are the keys in `common.hcl` and the backend block, which must lose. Each
-    // state's lineage is its key.
+    // The bucket also has state at `file` and `block`, the keys that `common.hcl` and the backend
+    // block set. The pipeline overrides both, so neither may be fetched. Each state's lineage is
+    // its key.
     let keys = ["dev/app.tfstate", "prod/net.tfstate", "file", "block"];
     let bucket = StateBucket::start(keys.map(|key| (key, state(key, 1))).into());
     let [pipeline, clone] = [Example::empty(), Example::empty()];
     for copy in [&pipeline, &clone] {
+        // An `s3` backend with `key = "block"` and no `bucket` argument.
         let backend = bucket.backend("block").replace(r#"bucket = "states""#, "");
         copy.write("live/app/main.tf", &backend);
         copy.write("live/net/main.tf", &backend);
@@ -70,6 +72,7 @@ fn compare_with_pipeline(tool: Tool) {
     assert_eq!(refreshed.code, Some(0), "{refreshed:?}");
 
     for (name, environment) in [("app", "dev"), ("net", "prod")] {
+        // Run the workflow's `terraform init` step for this entry of the matrix.
         let options = OPTIONS.replace("${{ matrix.dir }}", name);
         let options = options.replace("${{ matrix.env }}", environment);
         let init = Vec::from_iter(
@@ -94,5 +97,6 @@ fn compare_with_pipeline(tool: Tool) {
         let cached: Value = serde_json::from_str(&cached).unwrap();
         assert_eq!(cached["state"]["lineage"], key);
     }
+    // Nothing tried to write to the bucket.
     assert_eq!(bucket.0.take_writes(), [""; 0]);
 }

@@ -13,6 +13,7 @@ use indoc::{formatdoc, indoc};
 use crate::refresh::real::push;
 use crate::refresh::{World, run_binary};
 
+/// What `refresh` reports for a stack whose state it fetched.
 const FETCHED: &str = "1 resource, serial 1";
 
 fn lineage(stack: &str) -> String {
@@ -87,6 +88,7 @@ fn state_selected_by_tf_http_address_is_never_cached_for_another_stack() {
         let variables = [("TF_HTTP_ADDRESS", &*server.address("b"))];
         for arguments in ["--all", "a b"] {
             let messages = refresh(tool, &clone, arguments, &variables);
+            // Both stacks are refused, with the advice to set `backend_config` in `gantrycd.hcl`.
             assert_eq!(messages.len(), 2);
             assert!(messages.iter().all(|it| it.contains("`backend_config`")));
             assert!(!clone.path(".gantrycd/state").exists());
@@ -126,7 +128,9 @@ fn state_selected_by_tf_http_address_is_never_cached_for_another_stack() {
 }
 
 #[test]
-fn state_address_from_the_environment_is_refused_if_several_stacks_rely_on_it() {
+fn backend_address_in_an_environment_variable_is_refused_if_several_stacks_would_use_it() {
+    // Each case is a backend type, its environment variable, and the argument that the variable
+    // sets.
     for (kind, variable, argument) in [
         ("http", "TF_HTTP_ADDRESS", "address"),
         ("pg", "PG_SCHEMA_NAME", "schema_name"),
@@ -162,6 +166,7 @@ fn state_address_from_the_environment_is_refused_if_several_stacks_rely_on_it() 
 fn state_is_fetched_if_the_backend_uses_locals_or_variables_with_known_values() {
     let tool = Tool::OpenTofu;
     let (clone, server) = (Example::empty(), start_server(tool));
+    // The address of `a` comes from a local value, and that of `b` from a variable file.
     let local = formatdoc! {"
         locals {{
           server = {:?}
@@ -207,8 +212,10 @@ fn refresh_fails_if_a_backend_variable_was_only_passed_to_tofu_init() {
     let tool = Tool::OpenTofu;
     let server = start_server(tool);
     let backend = http_backend(&format!(r#"address = "{}""#, server.address("${var.name}")));
+    // The address depends on `var.name`, which only an option of `tofu init` sets to `a`.
     let variables = [("TF_CLI_ARGS_init", "-var=name=a")];
-    // The default would select the state of `b`, which must not be fetched either.
+    // If the variable has a default, that selects the state of `b`, which must not be fetched
+    // either.
     for default in ["", r#"default = "b""#] {
         let clone = Example::empty();
         clone.write(
@@ -223,6 +230,7 @@ fn refresh_fails_if_a_backend_variable_was_only_passed_to_tofu_init() {
             assert!(!message.contains("run `tofu init`"), "{message}");
             assert!(!clone.path(".gantrycd/state").exists());
         }
+        // Setting the variable in `gantrycd.hcl` fixes it.
         clone.write("gantrycd.hcl", "variables = { name = \"a\" }\n");
         refresh(tool, &clone, "a", &variables);
         assert!(has_own_state(&clone, "a"));
@@ -231,10 +239,11 @@ fn refresh_fails_if_a_backend_variable_was_only_passed_to_tofu_init() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn backend_edit_since_tofu_init_blocks_refresh_only_if_it_moves_the_state() {
+fn backend_edit_since_tofu_init_blocks_refresh_only_if_it_changes_the_state_location() {
     let tool = Tool::OpenTofu;
     tool.require();
     let bucket = StateBucket::start(["a", "b"].map(|key| (key, state(key, 1))).into());
+    // An `s3` backend with `key = "a"` and `max_retries = 1`.
     let backend = bucket
         .backend("a")
         .replace(r#"key = "a""#, "key = \"a\"\nmax_retries = 1");
@@ -244,8 +253,11 @@ fn backend_edit_since_tofu_init_blocks_refresh_only_if_it_moves_the_state() {
     let endpoint = format!("http://{}", bucket.0.host);
     // The result is the same whether or not the environment confirms the backend's endpoint.
     for variables in [&[][..], &[("AWS_ENDPOINT_URL_S3", &*endpoint)]] {
+        // Each case replaces `old` with `new` in the backend, and says whether state is still
+        // fetched.
         for (old, new, is_fetched) in [
-            // Adding, changing or removing these arguments leaves the state where it is.
+            // Adding two arguments, or changing or removing `max_retries`, leaves the state where
+            // it is.
             (
                 "max_retries",
                 "use_lockfile = true\nencrypt = true\nmax_retries",

@@ -117,10 +117,11 @@ impl CloudRepository {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn each_workspace_matching_tags_or_a_prefix_is_fetched_as_its_own_stack() {
+fn each_workspace_matching_tags_or_a_prefix_is_cached_once_as_its_own_stack() {
     with_each_tool(|tool| {
         let repository = CloudRepository::start(tool);
         let remote = r#"backend "remote""#;
+        // The stacks `one` and `two` select the workspaces with the tag of the same name.
         repository.add_stack("one", "cloud", r#"workspaces { tags = ["one"] }"#, "solo");
         repository.add_stack(
             "two",
@@ -138,7 +139,8 @@ fn each_workspace_matching_tags_or_a_prefix_is_fetched_as_its_own_stack() {
         };
         // Exit code 2 means that some state hasn't been fetched.
         assert_eq!(check().code, Some(2));
-        // The second and third runs start with cached state.
+        // The result is the same whether `refresh` calls the API itself or runs `state pull`. The
+        // second and third runs start with cached state.
         for (arguments, uses_state_pull) in [
             ("--all", false),
             ("--all", true),
@@ -161,8 +163,9 @@ fn each_workspace_matching_tags_or_a_prefix_is_fetched_as_its_own_stack() {
         }
         assert!(!check().err.contains("no readable state"));
 
-        // State that was imported as `one` is deleted if it has the same lineage as `one@solo`,
-        // since its resources would look like duplicates. Any other state is kept, with a note.
+        // Import state under the bare name `one`. If it has the same lineage as `one@solo`, it is a
+        // second copy whose resources would look like duplicates, so `refresh` deletes it. State
+        // with another lineage is kept, with a note.
         for (lineage, is_kept) in [("solo", false), ("other", true)] {
             let files = &repository.files;
             files.write("old.json", state(lineage, 0));
@@ -184,7 +187,7 @@ fn each_workspace_matching_tags_or_a_prefix_is_fetched_as_its_own_stack() {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn workspace_selected_by_name_is_cached_under_the_plain_stack_name() {
+fn single_named_workspace_is_fetched_without_a_stack_name_suffix_and_never_recreated() {
     with_each_tool(|tool| {
         let repository = CloudRepository::start(tool);
         repository.force_state_pull();
@@ -236,6 +239,7 @@ fn refresh_asks_for_a_workspace_name_if_the_cloud_block_has_none() {
             [needs_workspace("a")]
         );
         for (arguments, tf_workspace) in [
+            // The workspace can be named by `TF_WORKSPACE` or by an option.
             ("a", Some("solo")),
             ("a --workspace solo", None),
             // Once `a@solo` is cached, it no longer needs to be named.

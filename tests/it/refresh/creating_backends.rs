@@ -53,6 +53,7 @@ fn add_gcs_stack(world: &Example, bucket: &ReadOnlyServer, stack: &str, prefix: 
     world.write("tool.tfrc", "");
 }
 
+/// The message for a `default` workspace that `refresh` doesn't dare to read.
 const NOT_READ: &str = "the `default` workspace wasn't read, because reading it creates its state \
                         if there is none. If it already has state, use `--workspace default`";
 
@@ -62,6 +63,7 @@ fn refresh_does_not_create_default_state_in_gcs() {
     with_each_tool(refresh_initialized);
 }
 
+/// Refreshes stacks in which `terraform init` has already run.
 fn refresh_initialized(tool: Tool) {
     let (world, bucket) = (Example::empty(), start_bucket());
     for (stack, workspace) in [("net", "prod"), ("both", "prod"), ("plain", "default")] {
@@ -80,8 +82,8 @@ fn refresh_initialized(tool: Tool) {
              `--workspace NAME` or `--all-workspaces`"
         )
     };
-    // Terraform always lists `default`, so it is only known to exist if there is no other
-    // workspace.
+    // Terraform lists `default` even if it has no state, so `refresh` only reads it if there is no
+    // other workspace, as in `plain`.
     let first = refresh("refresh --all");
     assert_eq!(
         first.stack_messages(),
@@ -114,10 +116,11 @@ fn refresh_initialized(tool: Tool) {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn init_flag_does_not_create_default_state_when_fetching_a_named_workspace() {
+fn refresh_with_init_flag_does_not_create_default_state_when_fetching_a_named_workspace() {
     with_each_tool(refresh_fresh_clone);
 }
 
+/// Refreshes uninitialized stacks with `--init`, and asserts that nothing is written to the bucket.
 fn refresh_fresh_clone(tool: Tool) {
     let (world, bucket) = (Example::empty(), start_bucket());
     add_gcs_stack(&world, &bucket, "net", r#"prefix = "net""#);
@@ -127,8 +130,8 @@ fn refresh_fresh_clone(tool: Tool) {
     let arguments = "refresh --init net@prod plain@prd partial both";
     let run = run_binary(&mut isolated_command(tool, &world, arguments));
     assert_eq!(bucket.take_writes(), [""; 0]);
+    // The messages are sorted by stack: `both`, `net@prod`, `partial` and `plain@prd`.
     let messages = run.stack_messages();
-    // The messages are sorted by stack, and the first is for `both`.
     assert_eq!(messages[1], "net@prod: 1 resource, serial 1");
     // Without a prefix, the state's location is unknown, so even `--init` can't initialize it.
     let partial = format!(
@@ -146,7 +149,7 @@ fn refresh_fresh_clone(tool: Tool) {
 }
 
 #[test]
-fn workspaces_are_listed_first_only_if_state_pull_could_create_state() {
+fn refresh_lists_workspaces_first_only_for_backends_where_state_pull_could_create_state() {
     for (kind, expected_command) in [
         // Reading these two backends can create state.
         ("azurerm", "workspace list"),
@@ -177,7 +180,7 @@ fn workspaces_are_listed_first_only_if_state_pull_could_create_state() {
 }
 
 #[test]
-fn other_workspaces_are_mentioned_if_the_default_state_is_empty() {
+fn refresh_mentions_other_workspaces_if_the_default_workspace_has_no_resources() {
     let world = World::new(&["a"]);
     let backend = indoc! {r#"
         terraform {

@@ -1,9 +1,12 @@
-//! Tests that cached state only changes after a valid response from the backend, both for the
-//! `refresh` command and for the language server's background polls. Most tests run against mocks
-//! of all four backends that are read directly, without Terraform or OpenTofu.
+//! Tests how cached state is updated when a request fails or a Terraform workspace disappears from
+//! the backend. They cover the `refresh` command and the language server, which polls the backends
+//! in the background. Most tests run against mocks of all four backends that are read directly,
+//! without Terraform or OpenTofu.
 //!
 //! The repository, `clone`, has the stacks `a` and `b`. `b@NAME` is the Terraform workspace `NAME`
-//! of `b`. `check --require-states` exits with 2 if any state is missing or outdated.
+//! of `b`. `clone.has_serial` checks the serial of a stack's cached state, and
+//! `clone.require_states` runs `check --require-states`, which exits with 2 if any state is missing
+//! or outdated.
 
 use std::sync::Arc;
 
@@ -83,8 +86,8 @@ fn fetch(clone: &FreshClone, arguments: &str) -> Run {
     clone.refresh(arguments, &[aws::LOGGED_IN, &OTHER_CLOUDS].concat())
 }
 
-/// Runs `test` for each backend type, after the user has chosen to keep the stacks `a`, `b@prod`
-/// and `b@pr-7` current.
+/// Runs `test` for each backend type, after the user has consented to background polling and the
+/// state of `a`, `b@prod` and `b@pr-7` has been cached at serial 1.
 fn for_each_backend(test: impl Fn(&FreshClone, &Mutex<Network>)) {
     for kind in ["s3", "gcs", "azurerm", "remote"] {
         // Name the backend in the output, in case the test fails.
@@ -109,6 +112,7 @@ fn for_each_backend(test: impl Fn(&FreshClone, &Mutex<Network>)) {
 fn failed_or_corrupt_response_does_not_replace_cached_state() {
     for_each_backend(|clone, network| {
         let stacks = ["a", "b@prod", PREVIEW];
+        // `""` is the root of the repository.
         let before = stacks.map(|stack| clone.cached_state("", stack));
         // The backend now has newer state, which must not arrive while requests fail.
         network.lock().services.serial = 2;
@@ -120,8 +124,9 @@ fn failed_or_corrupt_response_does_not_replace_cached_state() {
                 let assert_unchanged = || {
                     for (stack, before) in stacks.iter().zip(&before) {
                         let mut cached = clone.cached_state("", stack);
-                        // The headers did arrive and announce a newer version, so the cached state
-                        // may be marked as outdated. The space keeps the file's length.
+                        // Here the headers did arrive and announce a newer version, so the cached
+                        // state may be marked as outdated. Undo that mark before comparing. In the
+                        // file, `true` is padded to the length of `false`.
                         if name == "cut off in the body" {
                             cached = cached.replace("\"outdated\":true ", "\"outdated\":false");
                         }
@@ -150,6 +155,7 @@ fn deleted_workspace_is_no_longer_checked_until_it_is_recreated() {
     for_each_backend(|clone, network| {
         // `None` stands for a background poll instead of the `refresh` command.
         for arguments in [None, Some("--all"), Some("--all --all-workspaces")] {
+            // (Re)create the workspace, which causes the duplicate, and then delete it.
             network.lock().services.has_preview = true;
             let mut editor = start_and_poll(clone);
             assert_eq!(editor.status()["duplicates"], 1);
@@ -180,7 +186,7 @@ fn deleted_workspace_is_no_longer_checked_until_it_is_recreated() {
 }
 
 #[test]
-fn declared_or_imported_workspace_stays_cached_when_the_backend_does_not_list_it() {
+fn workspace_missing_from_the_backend_stays_cached_if_it_is_in_gantrycd_hcl_or_was_imported() {
     for_each_backend(|clone, network| {
         clone.files.write(
             "gantrycd.hcl",
@@ -205,6 +211,7 @@ fn declared_or_imported_workspace_stays_cached_when_the_backend_does_not_list_it
 
 #[test]
 fn changing_the_backend_key_does_not_delete_cached_workspaces() {
+    // The S3 bucket has state for the key `a`, in the workspaces `default` and `prod`.
     let (gateway, _) = aws::start(&["a", "env:/prod/a"]);
     let clone = FreshClone::new(&gateway);
     // The bucket has no workspace `prod` for the new key, which doesn't mean that it was deleted.

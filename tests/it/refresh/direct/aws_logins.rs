@@ -66,7 +66,7 @@ const CONFIG: &str = indoc! {r#"
     role_arn = ROLE/a # b
 "#};
 
-/// Environment variables for an access key.
+/// Environment variables for an access key, whose identity is `environment+t`.
 const KEYS: &str = "AWS_ACCESS_KEY_ID=environment AWS_SECRET_ACCESS_KEY=dummy AWS_SESSION_TOKEN=+t";
 
 /// Environment variables for a web identity.
@@ -113,6 +113,7 @@ const LOGINS: &[Login] = &[
         environment: &[KEYS],
         identity: "block",
     },
+    // The backend's profile takes precedence over `AWS_PROFILE`, and runs a `credential_process`.
     Login {
         arguments: r#"profile = "process""#,
         environment: &["AWS_PROFILE=named"],
@@ -188,8 +189,8 @@ const LOGINS: &[Login] = &[
     },
 ];
 
-/// Creates the stack `a` and a home directory with all profiles. Also returns the environment as
-/// `NAME=VALUE` lines, for [`variables`].
+/// Creates the stack `a`, whose backend has these extra `arguments`, and a home directory with all
+/// profiles. Also returns `environment` as `NAME=VALUE` lines, for [`variables`].
 fn prepare<'a>(
     gateway: &'a Gateway,
     arguments: &str,
@@ -232,17 +233,17 @@ fn variables(text: &str) -> Vec<(&str, &str)> {
 
 /// Returns the identities that have requested the state since the last call, each followed by its
 /// SSE-C headers, if any.
-fn take_readers(gateway: &Gateway) -> Vec<String> {
+fn take_identities(gateway: &Gateway) -> Vec<String> {
     let requests = gateway.take_requests();
     let reads = requests
         .iter()
         .filter(|it| it.host_and_path() == "states.blob.cloud.test/a");
-    let readers = reads.map(|request| {
+    let identities = reads.map(|request| {
         let header =
             |name| request.header(&format!("x-amz-server-side-encryption-customer-{name}"));
         identity(request) + &["algorithm", "key", "key-md5"].map(header).concat()
     });
-    Vec::from_iter(BTreeSet::from_iter(readers))
+    Vec::from_iter(BTreeSet::from_iter(identities))
 }
 
 #[test]
@@ -256,13 +257,13 @@ fn refresh_uses_the_same_aws_identity_as_terraform_and_opentofu() {
             let (clone, environment) = prepare(&gateway, login.arguments, login.environment);
             let variables = variables(&environment);
             let run = clone.refresh("a", &variables);
-            let ours = take_readers(&gateway);
+            let ours = take_identities(&gateway);
             clone.run_tool(tool, "a", "init -input=false", &variables);
-            let real = take_readers(&gateway);
+            let real = take_identities(&gateway);
             // Refresh again, because `terraform init` has now recorded all arguments with their
             // schema types.
             let again = clone.refresh("a", &variables);
-            let ours_again = take_readers(&gateway);
+            let ours_again = take_identities(&gateway);
             if [&ours, &real, &ours_again] != [&[expected]; 3] || again.code != Some(0) {
                 differences.push(format!("{expected}: {ours:?} {real:?} {run:?} {again:?}"));
             }
@@ -274,6 +275,8 @@ fn refresh_uses_the_same_aws_identity_as_terraform_and_opentofu() {
 #[test]
 fn no_request_is_sent_with_untrusted_or_ambiguous_aws_credentials() {
     let (gateway, _) = aws::start(&["a"]);
+    // Each case is the backend's extra arguments, the environment, and part of the reason that
+    // `refresh` gives for not reading the bucket itself.
     for (arguments, environment, reason) in [
         // The repository names a host that would receive the user's credentials.
         (
@@ -380,6 +383,7 @@ fn no_request_is_sent_with_untrusted_or_ambiguous_aws_credentials() {
 #[test]
 fn failed_aws_authentication_is_reported_for_each_stack_but_attempted_only_once() {
     let (gateway, _) = aws::start(&["a"]);
+    // Each case is the backend's extra arguments, the error, and the number of requests to AWS.
     for (arguments, cause, request_count) in [
         (
             r#"role_arn = "ROLE/forbidden""#,

@@ -121,6 +121,7 @@ fn add_stack(clone: &FreshClone, stack: &str, arguments: &str) {
 fn service_principal_authenticates_with_a_client_secret_or_oidc() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
+    // The mock accepts the client secret `password` and the OIDC token `job`.
     clone.home.write("job", "job\n");
     let oidc = ("ARM_USE_OIDC", "true");
     for login in [
@@ -151,6 +152,7 @@ fn service_principal_authenticates_with_a_client_secret_or_oidc() {
             assert_eq!(gateway.take_posts(), expected_posts);
         }
     }
+    // Add a second stack, and use a wrong client secret.
     add_stack(&clone, "b", "");
     let wrong_secret = [
         &PRINCIPAL[..],
@@ -165,10 +167,11 @@ fn service_principal_authenticates_with_a_client_secret_or_oidc() {
 }
 
 #[test]
-fn azure_cli_runs_once_per_token_instead_of_once_per_stack() {
+fn stacks_share_azure_cli_tokens_and_a_missing_login_is_reported() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     add_stack(&clone, "a", "");
+    // `az` isn't installed yet.
     let missing = "a: no Azure credentials were found: run `az login`";
     assert!(clone.message(&[CLOUD]).starts_with(missing));
     clone.home.write("bin/az", FAKE_AZ);
@@ -197,6 +200,7 @@ fn azure_cli_runs_once_per_token_instead_of_once_per_stack() {
             format!("{command}storage.azure.com/.default --tenant=tenant"),
         ]
     );
+    // This makes the fake `az` fail as if the user had logged out.
     clone.home.write("logged-out", "");
     let run = clone.refresh("a", &[CLOUD]);
     assert!(
@@ -206,7 +210,7 @@ fn azure_cli_runs_once_per_token_instead_of_once_per_stack() {
 }
 
 #[test]
-fn repository_cannot_redirect_azure_credentials_to_another_host() {
+fn no_azure_credentials_are_sent_for_untrusted_or_unsupported_backend_arguments() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     let login = [
@@ -256,7 +260,7 @@ fn repository_cannot_redirect_azure_credentials_to_another_host() {
         add_stack(&clone, "a", arguments);
         expect_refusal(reason);
     }
-    // The account name becomes part of the host name.
+    // Set `storage_account_name` to `other.cloud.test/`, which would become the URL's host.
     let text = clone.files.read("a/main.tf");
     let text = text.replace("\"account\"", "\"other.cloud.test/\"");
     clone.files.write("a/main.tf", text);
@@ -274,13 +278,14 @@ fn background_poll_renews_a_rejected_token_and_reuses_a_valid_one() {
     });
     let clone = FreshClone::new(&gateway);
     add_stack(&clone, "a", "use_azuread_auth = true");
-    // At first, `az` returns a token that the storage rejects.
+    // At first, `az` always returns the token `revoked`, which the storage rejects.
     clone
         .home
         .write("bin/az", FAKE_AZ.replace("${4#--scope=}", "revoked"));
     fs::set_permissions(clone.home.path("bin/az"), fs::Permissions::from_mode(0o755)).unwrap();
     let mut editor = clone.start_editor(&[""], &[CLOUD]);
     editor.open("a/main.tf");
+    // The user consents to background polling, and the first fetch fails.
     assert!(keep_current(&mut editor).contains("log in again"));
     clone.take_calls();
     clone.home.write("bin/az", FAKE_AZ);

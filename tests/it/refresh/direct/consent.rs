@@ -1,10 +1,11 @@
-//! Tests that the user's consent to fetch state applies to a single repository, no matter how the
-//! fetch is started. The user's *answer* to the editor's prompt is `keep` (fetch, and keep polling
-//! in the background), `once` or `never`.
+//! Tests that the language server only fetches the state that the user has consented to, and how it
+//! stores that consent for each repository. The user's *answer* to the editor's prompt is `keep`
+//! (fetch, and keep polling in the background), `once` or `never`.
 //!
 //! `aws::start` creates a mock S3 bucket with a state of serial 1 at each key. `clone.start_editor`
-//! takes the folders to open, where `""` is the directory that contains all repositories, and
-//! `refresh` executes the language server's `gantrycd.refresh` command.
+//! takes the folders to open, where `""` is the directory that contains all repositories. `refresh`
+//! executes the language server's `gantrycd.refresh` command, `choose` clicks a button on a prompt,
+//! and `keep_current` clicks the button for `keep`.
 
 use std::fs;
 
@@ -26,9 +27,9 @@ const BOTH_REPOSITORIES: &[&str] = &["own", "other"];
 /// An LSP error code.
 const INVALID_PARAMS: i64 = -32602;
 
-/// Creates the repositories `own` and `other`, each with a stack `a` in the mock bucket that has a
-/// `main.tf` and a `topic.tf`. `other` also has a stack `b` that takes the fake `tofu` to read, so
-/// fetching `other` would both send a request and run a program.
+/// Creates the repositories `own` and `other`. Each has a stack `a`, with a `main.tf`, a `topic.tf`
+/// and state in the mock bucket. `other` also has a stack `b`, whose state only the fake `tofu` can
+/// read, so fetching `other` would both send a request and run a program.
 fn two_repositories(gateway: &Gateway) -> FreshClone<'_> {
     let clone = FreshClone::new(gateway);
     clone.files.remove("gantrycd.hcl");
@@ -82,6 +83,7 @@ fn refresh_command_skips_a_repository_where_the_user_declined_fetching() {
     refuse_other(&clone);
     let mut editor = clone.start_editor(BOTH_REPOSITORIES, LOGGED_IN);
     editor.open("own/a/topic.tf");
+    // The argument that the quick fix for fetching state passes to `gantrycd.refresh`.
     let quick_fix = list_commands(&mut editor, "own/a/topic.tf")[0]["arguments"][0].clone();
     editor.open("other/a/topic.tf");
     let other = editor.uri("other");
@@ -118,7 +120,7 @@ fn refresh_command_skips_a_repository_where_the_user_declined_fetching() {
 }
 
 #[test]
-fn declined_repository_is_not_fetched_on_save_or_through_its_parent_folder() {
+fn declining_to_fetch_state_also_blocks_fetches_on_save_and_from_a_parent_folder() {
     let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
     refuse_other(&clone);
@@ -133,6 +135,7 @@ fn declined_repository_is_not_fetched_on_save_or_through_its_parent_folder() {
     assert!(!clone.cached_state("own", "a").is_empty());
     assert_other_is_untouched(&clone);
 
+    // Consenting for the folder that contains both repositories doesn't lift the refusal either.
     let message = keep_current(&mut clone.start_editor(&[""], LOGGED_IN));
     assert_eq!(
         message,
@@ -142,21 +145,23 @@ fn declined_repository_is_not_fetched_on_save_or_through_its_parent_folder() {
 }
 
 #[test]
-fn consent_for_a_nested_repository_does_not_apply_to_its_parent_folder() {
+fn consent_to_fetch_state_in_a_nested_repository_does_not_apply_to_its_parent_folder() {
     let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
     let mut editor = clone.start_editor(&[""], LOGGED_IN);
     let file = editor.uri("other/a/main.tf");
+    // Declining for `other` still lets the stack in `own` be fetched.
     refresh(&mut editor, json!({ "uri": file, "answer": "never" }));
     assert_eq!(refresh(&mut editor, json!({}))["refreshed"], 1);
     assert_other_is_untouched(&clone);
+    // Accepting for `other` fetches just its two stacks, and stores nothing for the parent folder.
     let result = refresh(&mut editor, json!({ "uri": file, "answer": "once" }));
     assert_eq!(result["summary"], "2 of 2 stacks refreshed");
     assert_eq!(stored_answer(&clone, ""), json!(null));
 }
 
 #[test]
-fn consent_without_a_uri_applies_to_the_repository_of_the_active_file() {
+fn consent_to_fetch_state_that_names_no_repository_applies_to_that_of_the_open_file() {
     let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
     let mut editor = clone.start_editor(BOTH_REPOSITORIES, LOGGED_IN);
@@ -174,10 +179,11 @@ fn consent_without_a_uri_applies_to_the_repository_of_the_active_file() {
 }
 
 #[test]
-fn retry_fetches_only_the_stacks_that_failed() {
+fn retry_button_fetches_only_the_stacks_that_failed() {
     let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_s3_stack("a", "");
+    // Make the first download fail.
     bucket.lock().faults.push(aws::error("400", "ExpiredToken"));
     let mut editor = clone.start_editor(&[""], LOGGED_IN);
     choose(&mut editor, "Fetch once");

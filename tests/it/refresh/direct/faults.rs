@@ -1,11 +1,12 @@
 //! Tests that a faulty response from a backend can't silently hide a breaking change.
 //!
-//! The change is that stack `a` no longer declares a Kinesis stream that is still in its state, and
-//! that stack `b` reads in its Terraform workspace `prod`. [`inject_faults`] simulates a CI job
-//! that runs `refresh` and then `check --require-states`, with a fault in one request at a time.
-//! The rest of the file mocks the four backends that `refresh` reads directly.
+//! Stack `a` has a Kinesis stream in its state but not in its configuration, so its next apply
+//! destroys the stream. Stack `b` still reads the stream in its Terraform workspace `prod`, so
+//! `check` should report `breaks-reader`.
 //!
-//! If `GANTRYCD_SEED` is set, every fault is tried on every request, instead of just one or two.
+//! [`inject_faults`] simulates a CI job that runs `refresh` and then `check --require-states`, with
+//! a fault in one request at a time. The rest of the file mocks the four backends that `refresh`
+//! reads directly.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -31,7 +32,7 @@ pub(super) const OTHER_CLOUDS: [(&str, &str); 5] = [
     ("TF_TOKEN_app_cloud_test", "dummy"),
 ];
 
-const REFRESH: &str = "--all --all-workspaces";
+const REFRESH_ARGUMENTS: &str = "--all --all-workspaces";
 
 /// The cached state of both stacks.
 const CACHED_STATES: [&str; 2] = [".gantrycd/state/a.json", ".gantrycd/state/b@prod.json"];
@@ -79,27 +80,27 @@ struct Injection {
 }
 
 #[test]
-fn s3_fault_cannot_silently_hide_a_breaking_change() {
+fn bad_s3_response_cannot_make_check_silently_miss_a_breaking_change() {
     inject_faults(backend_blocks("s3"));
 }
 
 #[test]
-fn gcs_fault_cannot_silently_hide_a_breaking_change() {
+fn bad_gcs_response_cannot_make_check_silently_miss_a_breaking_change() {
     inject_faults(backend_blocks("gcs"));
 }
 
 #[test]
-fn azurerm_fault_cannot_silently_hide_a_breaking_change() {
+fn bad_azurerm_response_cannot_make_check_silently_miss_a_breaking_change() {
     inject_faults(backend_blocks("azurerm"));
 }
 
 #[test]
-fn hcp_terraform_fault_cannot_silently_hide_a_breaking_change() {
+fn bad_hcp_terraform_response_cannot_make_check_silently_miss_a_breaking_change() {
     inject_faults(backend_blocks("remote"));
 }
 
-/// Simulates the CI job with one fault at a time, and asserts that `refresh` or `check` fails.
-/// `backends` has the backend blocks of `a` and `b`.
+/// Simulates the CI job with one fault at a time, and asserts that `refresh` or `check` reports
+/// either the fault or the breaking change. `backends` has the backend blocks of `a` and `b`.
 fn inject_faults(backends: [String; 2]) {
     let services = Arc::<Mutex<Services>>::default();
     let served = services.clone();
@@ -109,9 +110,11 @@ fn inject_faults(backends: [String; 2]) {
     clone.add_stack("a", &backends[0]);
     clone.add_stack("b", &backends[1]);
     files.write("b/reader.tf", STREAM_LOOKUP);
+    // Refreshes while the backends serve this serial, and returns the cached files. The breaking
+    // change only shows in the state from serial 2 on.
     let refresh_at = |serial| {
         services.lock().serial = serial;
-        let run = clone.refresh(REFRESH, &variables);
+        let run = clone.refresh(REFRESH_ARGUMENTS, &variables);
         assert_eq!(run.code, Some(0), "{run:?}");
         CACHED_STATES.map(|path| files.read(path))
     };
@@ -124,6 +127,7 @@ fn inject_faults(backends: [String; 2]) {
     assert!(checked.out.contains("error[breaks-reader]"), "{checked:?}");
     assert!(requests.len() >= 4, "{requests:?}");
 
+    // Each request gets one or two of the faults, or all of them if `GANTRYCD_SEED` is set.
     let given_seed = std::env::var("GANTRYCD_SEED").ok();
     let seed = given_seed.as_ref().map_or(1, |it| it.parse().unwrap());
     let mut random = Random(seed);
@@ -168,7 +172,7 @@ fn inject_faults(backends: [String; 2]) {
                 injection: Some(injection),
                 ..Services::default()
             };
-            let refreshed = clone.refresh(REFRESH, &variables);
+            let refreshed = clone.refresh(REFRESH_ARGUMENTS, &variables);
             assert!(services.lock().hits > 0, "{case}");
             // A fault must not corrupt the cached state.
             if is_cached {
@@ -177,6 +181,7 @@ fn inject_faults(backends: [String; 2]) {
                     assert!(cached["state"]["serial"].is_u64(), "{case}: {cached}");
                 }
             }
+            // If `refresh` itself reports the failure, the job stops there.
             if refreshed.code != Some(0) {
                 assert!(refreshed.out.contains(" failed ("), "{case}: {refreshed:?}");
                 continue;

@@ -173,7 +173,7 @@ fn gcs_workspaces_are_fetched_with_get_requests_only() {
 }
 
 #[test]
-fn state_location_is_taken_from_a_backend_file_or_the_last_terraform_init() {
+fn gcs_prefix_comes_from_a_backend_file_or_the_last_init_and_is_never_guessed() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     // Writes the backend configuration that `terraform init` would have recorded.
@@ -196,6 +196,7 @@ fn state_location_is_taken_from_a_backend_file_or_the_last_terraform_init() {
         ("passed", ""),
         // The directory was initialized without a prefix.
         ("root", ""),
+        // The prefix is a variable without a value.
         ("unknown", "prefix = var.x"),
     ] {
         clone.add_stack(stack, &backend(arguments));
@@ -206,11 +207,13 @@ fn state_location_is_taken_from_a_backend_file_or_the_last_terraform_init() {
     }
     record("root", Value::Null);
     let run = clone.refresh("--all", LOGGED_IN);
+    // Three stacks are fetched. `files@dev` is named after its backend file, `dev.tfbackend`.
     for (name, prefix) in [("files@dev", "a/"), ("passed", "both/"), ("root", "")] {
         // In the mock, a state's lineage is the name of its object.
         let cached = clone.files.read(&format!(".gantrycd/state/{name}.json"));
         assert!(cached.contains(&format!("\"{prefix}default.tfstate\"")));
     }
+    // The others fall back to Terraform or OpenTofu, which aren't installed.
     for (stack, reason) in [
         ("edited", "the last `init` used a different `prefix`"),
         (
@@ -264,6 +267,8 @@ fn each_supported_type_of_google_credentials_can_fetch_state() {
     assert!(clone.message(&[ENDPOINT]).starts_with(missing));
     assert!(gateway.take_requests().is_empty());
 
+    // Application default credentials, first with a valid refresh token and then with an expired
+    // one.
     let default_file = ".config/gcloud/application_default_credentials.json";
     clone
         .home
@@ -279,6 +284,7 @@ fn each_supported_type_of_google_credentials_can_fetch_state() {
         "a: login.cloud.test returned 400 Bad Request (invalid_grant): log in again"
     );
 
+    // Every type of credentials works through each of the three environment variables.
     clone.home.write("job", "job\n");
     let from_pipeline = json!({
         "url": "https://pipeline.cloud.test/", "headers": { "Authorization": "Bearer runner" },
@@ -350,7 +356,9 @@ fn repository_cannot_redirect_google_credentials_to_another_host() {
     let token = ("GOOGLE_OAUTH_ACCESS_TOKEN", "reader");
     let untrusted =
         "the host storage.cloud.test comes from the repository, not from your environment";
+    // Each case is the backend's extra arguments, the user's environment variable, and the error.
     for (arguments, variable, refusal) in [
+        // The repository names the endpoint that would receive the user's token.
         (&*endpoint, token, untrusted),
         // The token is the repository's own, but the encryption key is the user's.
         (&own_token, ("GOOGLE_ENCRYPTION_KEY", "a2V5"), untrusted),
@@ -438,6 +446,8 @@ fn add_failing_stack(clone: &FreshClone, name: &str) {
 fn gcs_failure_is_never_mistaken_for_empty_state() {
     let gateway = Gateway::start(misbehave);
     let clone = FreshClone::new(&gateway);
+    // Each line is the start of a stack's result. The stack and its bucket are named by the first
+    // word.
     let expected = [
         "busy: 1 resource",
         "cut: the state download from storage.cloud.test was interrupted",
@@ -476,6 +486,7 @@ fn request_to_an_unresponsive_backend_ends_on_timeout_or_interrupt() {
     let gateway = Gateway::start(misbehave);
     let clone = FreshClone::new(&gateway);
     add_failing_stack(&clone, "silent");
+    // First, interrupt `refresh` while it waits for a response.
     let mut command = clone.command("--all --workspace default", LOGGED_IN);
     let mut process = command.stderr(Stdio::null()).spawn().unwrap();
     tools::wait_until("the request arrives", || {
@@ -489,6 +500,7 @@ fn request_to_an_unresponsive_backend_ends_on_timeout_or_interrupt() {
         Some(130)
     );
 
+    // Then let it time out.
     let settings = indoc! {"
         states {
           timeout_seconds = 1
@@ -544,6 +556,8 @@ fn gcs_object_with_an_unchanged_generation_is_not_downloaded_again() {
         }
     });
     let clone = clone_with_stack(&gateway, "");
+    // Each case is the arguments of `refresh`, the object's generation, whether the state is
+    // reported as unchanged, and the number of requests.
     for (arguments, generation, is_unchanged, request_count) in [
         // The first fetch lists the bucket and downloads the state.
         ("a", "1", false, 2),
@@ -551,6 +565,7 @@ fn gcs_object_with_an_unchanged_generation_is_not_downloaded_again() {
         ("a", "1", true, 1),
         // Without a listing, a conditional download shows that.
         ("a --workspace default", "1", true, 1),
+        // A new generation is downloaded.
         ("a", "2", false, 2),
     ] {
         let run = clone.refresh(
@@ -566,7 +581,7 @@ fn gcs_object_with_an_unchanged_generation_is_not_downloaded_again() {
 }
 
 #[test]
-fn gcs_is_only_read_directly_if_terraform_would_connect_the_same_way() {
+fn direct_gcs_read_uses_the_same_proxy_as_terraform_and_is_skipped_for_unsupported_variables() {
     let gateway = Gateway::start(answer);
     let other = Gateway::start(answer);
     let clone = clone_with_stack(&gateway, "");
@@ -576,7 +591,8 @@ fn gcs_is_only_read_directly_if_terraform_would_connect_the_same_way() {
     assert!(refresh(&[("ALL_PROXY", &proxy), ("HTTP_PROXY", &proxy)]).contains(FETCHED));
     assert!(other.take_requests().is_empty());
     gateway.take_requests();
-    // Another universe domain or a token set by Terragrunt rules out a direct read.
+    // `refresh` sends no request itself if the environment selects another Google Cloud universe,
+    // or if Terragrunt would pass its own token to Terraform.
     let universe = "GOOGLE_BACKEND_UNIVERSE_DOMAIN";
     assert!(refresh(&[(universe, "cloud.test")]).contains(universe));
     let unit = indoc! {r#"

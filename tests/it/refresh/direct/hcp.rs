@@ -18,7 +18,8 @@ const HOST: &str = "my-app.cloud.test";
 /// The variable with the API token for [`HOST`]. `__` stands for a hyphen, and `_` for a dot.
 const TOKEN: (&str, &str) = ("TF_TOKEN_my__app_cloud_test", "mine");
 
-/// Each workspace's name, `team` tag and project. Its index is also the serial of its state.
+/// Each workspace's name, the value of its `team` tag (empty if it has no tag), and its project.
+/// A workspace's index is also the serial of its state.
 ///
 /// `empty` has no state, and the token can't read that of `hidden`. The download of `plain`
 /// redirects to an `http://` URL, and that of `signed` points straight to another host.
@@ -136,12 +137,13 @@ const SELECTIONS: [(&str, &str, &str); 4] = [
 ];
 
 #[test]
-fn selected_workspaces_are_fetched_with_get_requests_only() {
+fn hcp_workspaces_selected_by_name_prefix_or_tags_are_fetched_with_get_requests_only() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
     for (stack, block, workspaces) in SELECTIONS {
         add_stack(&clone, stack, block, workspaces);
     }
+    // These stacks each select the workspace of the same name. `gone` doesn't exist.
     for (block, name) in [
         ("cloud", "solo"),
         ("cloud", "empty"),
@@ -219,12 +221,14 @@ fn hcp_terraform_token_is_never_sent_to_another_host() {
     for name in ["solo", "signed", "plain"] {
         add_stack(&clone, name, "cloud", &format!(r#"name = "{name}""#));
     }
-    // There is no token for `other`. There is one for `relay`, but its API is on yet another host.
+    // Copy the stack `solo` twice, with the hostnames `other.cloud.test` and `relay.cloud.test`.
+    // There is no token for the first. There is one for the second, but its API is on another host.
     for host in ["other", "relay"] {
         let text = clone.files.read("solo/main.tf").replace("my-app", host);
         clone.files.write(&format!("{host}/main.tf"), text);
     }
     let run = clone.refresh("--all", &[TOKEN, ("TF_TOKEN_relay_cloud_test", "relayed")]);
+    // The messages are sorted by stack: `other`, `plain`, `relay`, `signed` and `solo`.
     let messages = without_serials(&run);
     assert!(messages[0].starts_with("other: no token was found for other.cloud.test"));
     assert_eq!(
@@ -304,7 +308,8 @@ fn token_is_read_from_terraform_and_opentofu_cli_configuration() {
 fn unchanged_state_version_is_not_downloaded_again() {
     let gateway = Gateway::start(answer);
     let clone = FreshClone::new(&gateway);
-    // Switching workspaces needs a download, although all of the mock's have the same version ID.
+    // Fetching `solo` again needs no download. Switching to `signed` does, although the mock gives
+    // both the same state version ID.
     for (name, is_downloaded) in [("solo", true), ("solo", false), ("signed", true)] {
         add_stack(&clone, "a", "cloud", &format!(r#"name = "{name}""#));
         assert_eq!(clone.refresh("a", &[TOKEN]).code, Some(0));

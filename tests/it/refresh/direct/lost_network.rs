@@ -1,9 +1,10 @@
-//! Tests how the language server fetches state when a connection breaks or the backend never
-//! responds.
+//! Tests how the language server fetches state when the backend never responds or an AWS SSO
+//! request fails.
 //!
 //! A `FreshClone` is an uninitialized repository whose requests all go to the mock behind a
 //! `Gateway`. `keep_current` consents to fetching and background polling, and returns the message
-//! that follows. `Hold::Network` keeps the test editor from waiting for a fetch that hangs.
+//! that follows. The test editor normally waits for each fetch to finish, but not between
+//! `hold(Hold::Network)` and `release`.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -61,6 +62,7 @@ fn manual_fetch_cancels_a_hanging_background_poll() {
         !gateway.take_requests().is_empty()
     });
     is_hanging.store(false, Ordering::SeqCst);
+    // While that request still hangs, the user fetches stack `a`.
     let params = json!({ "command": "gantrycd.refresh", "arguments": [{ "stacks": ["a"] }] });
     let id = editor.send_request("workspace/executeCommand", params);
     editor.release(Hold::Network);
@@ -71,12 +73,13 @@ fn manual_fetch_cancels_a_hanging_background_poll() {
 
 #[test]
 #[ignore = "waits for 15 seconds"]
-fn background_poll_waits_only_once_for_an_unresponsive_backend() {
+fn background_poll_times_out_once_per_unresponsive_backend_instead_of_once_per_stack() {
     let (gateway, is_hanging) = start_bucket();
     let clone = FreshClone::new(&gateway);
     keep_current(&mut start_editor(&clone));
     gateway.take_requests();
     is_hanging.store(true, Ordering::SeqCst);
+    // A second server starts polling at once, because the consent was saved.
     let status = start_editor(&clone).status().to_string();
     assert!(status.contains("didn't respond within 15 s"), "{status}");
     // The two stacks share a bucket, so only one request is sent.
@@ -94,6 +97,7 @@ fn withdrawing_consent_cancels_the_running_fetch() {
     wait_until("the fetch sends a request", || {
         !gateway.take_requests().is_empty()
     });
+    // The user withdraws their consent.
     refresh(&mut editor, json!({ "answer": "never" }));
     editor.release(Hold::Network);
     assert_eq!(
@@ -105,6 +109,8 @@ fn withdrawing_consent_cancels_the_running_fetch() {
 
 #[test]
 fn aws_sso_login_is_suggested_only_when_the_token_is_rejected() {
+    // Each case is the SSO service's response, the cause in the message, and whether the message
+    // should tell the user to log in.
     for (response, cause, needs_login) in [
         // The connection closes without a response.
         (Vec::new(), "the request to login.cloud.test failed", false),

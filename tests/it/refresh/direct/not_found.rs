@@ -1,11 +1,14 @@
-//! Tests that failing to find state in S3 isn't taken as proof that the stack was never applied.
-//! `check --require-states` exits with 2 unless every stack has current cached state or is known to
-//! have none.
+//! Tests that `refresh` doesn't conclude that a stack was never applied, or that a workspace was
+//! deleted, just because it can't find the state in S3. Listing may be denied, the response may be
+//! blank, the environment may select another key, or the backend may time out.
 //!
 //! `aws::start` creates a mock S3 bucket with a state of serial 1 at each key. The Terraform
 //! workspace `NAME` of stack `a` is called `a@NAME`, and is stored at `env:/NAME/a`. The bucket's
-//! `faults` replace its next responses for objects. `clone.message` runs `refresh --all --force`
-//! with the given environment variables, and returns the only stack's result.
+//! `faults` replace its next responses for objects.
+//!
+//! `clone.message` runs `refresh --all --force` with the given environment variables, and returns
+//! the only stack's result. `clone.require_states` runs `check --require-states`, which exits with
+//! 2 unless every stack has current cached state or is known to have none.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -20,7 +23,7 @@ use super::aws::{self, LOGGED_IN, backend};
 use super::gateway::{Gateway, respond};
 
 #[test]
-fn denied_workspace_listing_prints_a_note_and_keeps_cached_workspaces() {
+fn denied_workspace_listing_prints_a_note_and_still_refreshes_the_cached_workspaces() {
     let (gateway, bucket) = aws::start(&["a", "env:/prod/a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", ""));
@@ -54,6 +57,7 @@ fn denied_workspace_listing_keeps_cached_state_when_falling_back_to_tofu() {
     let read_cached =
         || ["a", "a@prod"].map(|it| clone.files.read(&format!(".gantrycd/state/{it}.json")));
     let before = read_cached();
+    // With no state to download either, `refresh` must fail and leave the cached state alone.
     bucket.lock().serials.clear();
     let run = clone.refresh("a --all-workspaces --force", &variables);
     let messages = run.stack_messages();
@@ -67,7 +71,7 @@ fn denied_workspace_listing_keeps_cached_state_when_falling_back_to_tofu() {
 }
 
 #[test]
-fn missing_state_is_not_taken_as_never_applied_if_listing_is_denied() {
+fn stack_without_default_state_is_not_assumed_to_be_unapplied_if_workspaces_cannot_be_listed() {
     let (gateway, bucket) = aws::start(&[]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", ""));
@@ -135,6 +139,7 @@ fn refresh_fails_if_environment_variables_change_the_state_location() {
     files.write("a/env.tf", "variable \"env\" { default = \"dev\" }\n");
     files.write("prod.conf", "key = \"prod/a\"\n");
     files.write("prod.values", "env = \"prod\"\n");
+    // Refreshes with one more environment variable.
     let message = |variable| clone.message(&[LOGGED_IN, &[variable]].concat());
     let (variable, option) = (
         ("TF_VAR_env", "prod"),
@@ -196,7 +201,7 @@ fn refresh_fails_if_environment_variables_change_the_state_location() {
 }
 
 #[test]
-fn stacks_sharing_an_unresponsive_backend_wait_for_tofu_only_once() {
+fn after_tofu_times_out_other_stacks_with_the_same_backend_and_credentials_fail_without_waiting() {
     let gateway = Gateway::start(|_| {
         std::thread::sleep(Duration::from_secs(3600));
         Vec::new()
@@ -217,6 +222,7 @@ fn stacks_sharing_an_unresponsive_backend_wait_for_tofu_only_once() {
         }
     "};
     clone.files.write("gantrycd.hcl", settings);
+    // The backend never responds, and neither does this `tofu`.
     clone
         .home
         .write("bin/tofu", "#!/bin/sh\nexec /bin/sleep 1000\n");
