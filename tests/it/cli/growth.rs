@@ -1,7 +1,9 @@
-//! Tests that the output and the amount of work grow in proportion to the input, and that reports
-//! stay short for large inputs. A *shape* generates one kind of workspace at any size, and lists
-//! its *usages*: the commands to measure on it. Work is measured by the counters that `--stats`
-//! prints. Time and memory are measured by the `growth` benchmark instead.
+//! Tests that `check` scales to large inputs: its work and output grow linearly, and reports stay
+//! short when there are many fixes, a very long line or a long dependency cycle.
+//!
+//! Some tests use a *shape*, which generates one kind of workspace at any size, such as "a merged
+//! map" with N entries. A shape's `usages` are the commands to measure on it. Work is measured by
+//! the counters that `--stats` prints, so it doesn't depend on the machine's speed.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::growth::{GrowingShape, MAPS, Usage, WITH_SHARED_FILE, list_shapes};
@@ -20,9 +22,9 @@ const WORK_COUNTERS: [&str; 5] = [
     "trials",
 ];
 
-/// The shape that splits one stack into many, with a new stack for every 10 units of size. Each new
-/// stack needs its own trial until the limit on trials is reached, so the work grows faster than
-/// the input at small sizes.
+/// The shape in which resources are cut from one stack and pasted into many new ones, one for every
+/// 10 units of size. Each new stack needs its own trial, up to a limit, so the work grows faster
+/// than the input at small sizes.
 const SPLIT_SHAPE: &str = "a split into many stacks";
 
 /// Generates `shape` at `size`, runs the command for `usage`, and returns the [`WORK_COUNTERS`].
@@ -45,7 +47,7 @@ fn read_count(stats: &str, name: &str) -> u64 {
 /// representation above that many stacks.
 #[test]
 #[ignore = "slow"]
-fn three_times_the_input_is_at_most_seven_times_the_work() {
+fn tripling_the_workspace_size_does_not_cause_quadratic_analysis_work() {
     let mut quadratic = Vec::new();
     // Two kinds of shape are known not to be linear: the split, and those in which every stack
     // reads a file that has an entry for each stack.
@@ -106,10 +108,11 @@ fn evaluation_steps_grow_linearly_with_the_size_of_a_map() {
 }
 
 #[test]
-fn a_report_says_how_many_fixes_it_omits() {
+fn check_says_how_many_quick_fixes_it_omits_beyond_32_per_file() {
     let shape = list_shapes().find(|it| it.name == SPLIT_SHAPE).unwrap();
-    // Each new stack needs one fix, to finish moving resources into it, which is offered in both
-    // the old and the new stack. A report validates at most 32 fixes per file, and omits the rest.
+    // Each new stack needs a fix that finishes the move. Both the old and the new stack have a
+    // finding that offers it, hence two findings per fix. Validating a fix is expensive, so a
+    // report stops after 32 per file and omits the rest.
     for (new_stacks, note) in [(3, None), (34, Some("the report omits 2 possible fixes"))] {
         let example = Example::empty();
         shape.write(example.root(), 10 * new_stacks);
@@ -135,7 +138,7 @@ fn a_report_says_how_many_fixes_it_omits() {
 
 /// Creates stacks `a` and `b`, which manage the same `count` buckets with one `for_each` block.
 /// `extra_blocks` returns extra configuration to append to `a` for each bucket's key.
-fn copied_stack(count: usize, extra_blocks: impl Fn(&str) -> String) -> Example {
+fn stacks_sharing_buckets(count: usize, extra_blocks: impl Fn(&str) -> String) -> Example {
     let keys: Vec<_> = (0..count).map(|it| format!("files-{it}")).collect();
     let instance = |key| {
         let attributes =
@@ -182,7 +185,7 @@ fn report_size_grows_linearly_with_the_findings_on_one_block() {
     for extra_blocks in [&import as &dyn Fn(&str) -> String, &nothing] {
         for format in ["json", "sarif"] {
             let [small, large] = [100, 400].map(|count| {
-                let example = copied_stack(count, extra_blocks);
+                let example = stacks_sharing_buckets(count, extra_blocks);
                 run(example.root(), &["check", "--format", format])
                     .out
                     .len()
@@ -194,13 +197,13 @@ fn report_size_grows_linearly_with_the_findings_on_one_block() {
 }
 
 #[test]
-fn data_source_fix_does_not_repeat_a_long_for_each_expression() {
-    let example = copied_stack(500, |_| String::new());
+fn fix_that_converts_a_resource_to_a_data_source_does_not_copy_its_long_for_each() {
+    let example = stacks_sharing_buckets(500, |_| String::new());
     let report = json(&run(example.root(), &["check", "a", "--format", "json"]));
     let findings = report["findings"].as_array().unwrap();
     assert_eq!(findings.len(), 500);
-    // Every finding offers the same fixes. The first one turns the resource into a data source with
-    // two edits, so that it needn't repeat the 500 keys between them.
+    // Every finding offers the same fixes. The first turns the resource into a data source with one
+    // edit before the `for_each` expression and one after it, so the 500 keys aren't copied.
     assert!(
         findings
             .iter()
@@ -229,7 +232,7 @@ fn data_source_fix_does_not_repeat_a_long_for_each_expression() {
 }
 
 #[test]
-fn a_very_long_line_is_shortened_but_the_column_stays_correct() {
+fn text_report_shortens_a_very_long_source_line_but_reports_the_correct_column() {
     let example = Example::empty();
     // One line of JSON, in which a long comment precedes a realm tag that is malformed by its `/`.
     let text = format!(

@@ -1,5 +1,6 @@
-//! Tests for command-line conveniences: shell completions, `explain` for a finding code or a stack,
-//! suggestions for misspelled names, and output that scripts consume.
+//! Tests for command-line conveniences: shell completions, `explain` for a manual page, finding
+//! code or stack, the output formats of `graph` and `affected`, and help with misspelled or
+//! ambiguous names.
 //!
 //! `Example::with_backend_file()` has one stack, `a@prod`: the directory `a` with the backend file
 //! `prod.tfbackend`, which sets a `key` but no `bucket`. Each further backend file adds a stack.
@@ -46,7 +47,7 @@ fn bash_completion_suggests_commands_formats_and_finding_codes() {
     assert_eq!(run_in_repository(&["completions", "csh"]).code, Some(2));
 }
 
-/// A recipe is a section of the manual that a finding's help text can refer to by name.
+/// The JSON output calls such a page a "recipe". A finding's help text can refer to it by name.
 #[test]
 fn explain_prints_a_manual_page_unless_a_stack_has_the_same_name() {
     let workspace = Example::empty();
@@ -113,8 +114,8 @@ fn explain_shows_the_state_dependencies_and_findings_of_a_stack() {
         assert!(text.contains(part), "{part} in {text}");
     }
 
-    // Deleting the output that `live/web` reads gives that stack a finding. Here it is named by its
-    // path, `.`.
+    // Delete the output that `live/web` reads, which gives that stack a finding. This time, run
+    // `explain .` inside the stack's directory.
     example.write("live/account/remote.tf", "");
     let document = json(&run(
         &example.path("live/web"),
@@ -154,7 +155,7 @@ fn explain_shows_every_stack_in_a_directory() {
 }
 
 #[test]
-fn a_misspelled_stack_or_code_gets_a_suggestion() {
+fn explain_suggests_a_correction_for_a_misspelled_stack_or_finding_code() {
     for (written, meant) in [("live/wbe", "live/web"), ("same-slto", "same-slot")] {
         let explained = run_in_repository(&["explain", written, "tests/example"]);
         let message = format!("`{written}` was not found; did you mean `{meant}`?\n");
@@ -185,7 +186,8 @@ fn affected_json_lists_affected_stacks_and_files_that_no_stack_uses() {
     let workspace = Example::with_backend_file();
     workspace.write("other/prod.tfvars", "");
     let affected = |file| json(&run(workspace.root(), &["affected", "--format=json", file]));
-    // `wave` is the position in the apply order.
+    // `wave` is the position in the apply order, and `is_dependent` marks a stack that is only
+    // listed because it depends on a changed one.
     let stack = json!({
         "name": "a@prod", "directory": "a", "workspace": "default",
         "backend_files": ["a/prod.tfbackend"], "backend_config": {}, "var_files": [], "wave": 1,

@@ -2,6 +2,9 @@
 //! suppress them. A finding's `harm` field says what the next apply does, such as `overwrites` or
 //! `destroys`.
 //!
+//! A baseline is a file of known findings. The comment `# gantrycd-ls: allow CODE` suppresses one
+//! kind of finding, and `# gantrycd:resource-identity: ignore=true` marks a duplicate as intended.
+//!
 //! In `workspace()`, the stacks `account` and `legacy` both manage the bucket
 //! `example-shop-uploads-…`, so each has a finding. Its `baseline.json`, written by an earlier
 //! release, suppresses both.
@@ -117,10 +120,9 @@ fn only_the_v2_sarif_fingerprint_changes_when_a_duplicate_becomes_destructive() 
     assert_ne!(before["gantrycdFinding/v2"], after["gantrycdFinding/v2"]);
 }
 
-/// Creates a workspace in which `live/web` reads the output `name` from `live/account`, whose
-/// `outputs.tf` has been deleted. That file declared `zone_id`, so reading that output makes the
-/// deletion a breaking change (`breaks-reader`). Reading one that never existed is a
-/// `missing-output`.
+/// Creates a workspace in which `live/account` has deleted its output `zone_id`, and `live/web`
+/// reads the output `name` from it. Reading `zone_id` is a breaking change (`breaks-reader`),
+/// whereas reading an output that never existed is a `missing-output`.
 fn without_outputs(name: &str) -> Example {
     let workspace = Example::with_remote_state();
     workspace.remove("live/account/outputs.tf");
@@ -176,12 +178,13 @@ fn suppress_in_consumer_by_hand(workspace: &Example) {
 }
 
 #[test]
-fn the_last_fix_for_a_missing_output_inserts_a_working_allow_comment() {
+fn quick_fix_suppresses_a_missing_output_finding_with_an_allow_comment() {
     let workspace = without_outputs("never_declared");
     let only = ["--only", "missing-output"];
     let found = findings(&workspace, &only);
     assert!(!found.is_empty());
     for finding in found {
+        // The fix that suppresses a finding is listed last.
         let fix = finding["fixes"].as_array().unwrap().last().unwrap();
         assert!(
             fix["title"].as_str().unwrap().starts_with("Suppress"),
@@ -197,8 +200,8 @@ fn the_last_fix_for_a_missing_output_inserts_a_working_allow_comment() {
 fn a_breaking_change_can_be_suppressed_by_hand_but_not_by_a_quick_fix() {
     suppress_in_consumer_by_hand(&without_outputs("zone_id"));
 
-    // The same goes for a copied stack that keeps the backend key of `legacy`, and so shares its
-    // state.
+    // The same goes for `shared-state`. `copy` declares a different bucket (`example-shop-logs-…`)
+    // but keeps the backend key of `legacy`, so they share one state.
     let workspace = workspace();
     workspace.write(
         "copy/main.tf",
@@ -217,7 +220,8 @@ fn an_ignore_comment_does_not_hide_the_destruction_of_a_shared_bucket() {
     assert_eq!(run(workspace.root(), &["check", "--fix"]).code, Some(1));
     assert!(workspace.read("legacy/main.tf").contains(&misspelled));
 
-    // Spelled correctly, the comment removes the duplicate from `export`, but not from `check`.
+    // Spelled correctly, the comment takes effect, so `export` no longer lists the duplicate.
+    // `check` still reports the destruction.
     replace(
         &workspace,
         "legacy/main.tf",
@@ -231,7 +235,7 @@ fn an_ignore_comment_does_not_hide_the_destruction_of_a_shared_bucket() {
 }
 
 #[test]
-fn a_new_consumer_of_a_deleted_output_is_reported_despite_suppressions() {
+fn suppressing_a_deleted_output_for_one_downstream_stack_does_not_hide_it_for_another() {
     let workspace = without_outputs("zone_id");
     let reader = workspace.read("live/web/remote.tf");
     run(workspace.root(), &WRITE_BASELINE);

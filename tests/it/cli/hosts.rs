@@ -1,6 +1,7 @@
 //! Tests the `destroys-parent` check, which reports an apply that destroys an object together with
-//! what another stack keeps inside it. In most tests, stack `a` manages an EKS cluster, and stack
-//! `b` manages a Kubernetes namespace in it.
+//! what another stack keeps inside it. In all but the last test, stack `a` manages an EKS cluster,
+//! and stack `b` manages a Kubernetes namespace in it. The two are matched by comparing the `host`
+//! of the Kubernetes provider with the cluster's endpoint.
 
 use gantrycd_support::example::Example;
 use indoc::{formatdoc, indoc};
@@ -98,6 +99,7 @@ fn destroys_namespace(workspace: &Example, blocks: &str) -> bool {
     findings.contains("`kubernetes_namespace.shop` in stack `b`")
 }
 
+/// Returns the resource `aws_eks_cluster.LABEL`, for a cluster that is called `name` in AWS.
 fn cluster_block(label: &str, name: &str) -> String {
     format!("resource \"aws_eks_cluster\" \"{label}\" {{ name = \"{name}\" }}\n")
 }
@@ -115,6 +117,7 @@ fn deleting_a_cluster_is_reported_if_another_stack_has_a_namespace_in_it() {
         (&provider_from_output("cluster.host"), true),
         // This is the endpoint of a different cluster.
         (&provider_from_output("other"), false),
+        // This provider looks up the same cluster with a data source.
         (from_data, true),
     ] {
         assert_eq!(
@@ -158,7 +161,7 @@ fn replacing_a_cluster_is_reported_as_destroying_its_namespaces() {
 }
 
 #[test]
-fn cluster_deletion_is_detected_from_cached_state_that_omits_the_endpoint() {
+fn deleting_a_cluster_in_use_is_reported_without_caching_its_endpoint() {
     let workspace = workspace(&provider_from_output("secret"));
     workspace.write("a/main.tf", cluster_block("main", "main"));
     // Replace the local state file with cached state, the subset that `import-state` saves.
@@ -172,8 +175,8 @@ fn cluster_deletion_is_detected_from_cached_state_that_omits_the_endpoint() {
         Some(0)
     );
     let stored = workspace.read(".gantrycd/state/a.json");
-    // `gr7` is part of the endpoint's host name. Hashes of the endpoint must not be cached as an
-    // `@addresses` attribute either.
+    // The cache must contain neither the endpoint, whose host name includes `gr7`, nor the
+    // `@addresses` attribute with hashes of it.
     assert!(
         !stored.contains("gr7") && !stored.contains("@addresses"),
         "{stored}"
@@ -185,7 +188,7 @@ fn cluster_deletion_is_detected_from_cached_state_that_omits_the_endpoint() {
 /// Stack `a` manages an IAM role, and stack `b` an inline policy whose `role` is sensitive. We
 /// can't tell whether the policy belongs to that role, so `check` has to say so.
 #[test]
-fn role_deletion_is_reported_as_unchecked_if_a_policy_hides_its_role_name() {
+fn iam_role_deletion_is_listed_as_unchecked_if_a_policy_names_its_role_in_a_sensitive_value() {
     let workspace = Example::empty();
     let role = json!({ "arn": "arn:aws:iam::111122223333:role/ci", "name": "ci" });
     let role = resource("aws_iam_role.ci", json!({ "attributes": role }));

@@ -66,6 +66,7 @@ fn other_commands_recommend_init_until_it_has_run() {
     );
     assert!(status.err.contains(BLOCK), "{status:?}");
 
+    // `init` writes the block, and asks for what it can't infer. `--dry-run` only reports that.
     let dry_run = run(workspace.root(), &["init", "--dry-run"]);
     assert!(!workspace.path("gantrycd.hcl").exists());
     let done = run(workspace.root(), &["init"]);
@@ -154,9 +155,10 @@ fn init_warns_about_errors_in_existing_settings() {
 }
 
 #[test]
-fn init_writes_valid_settings_for_directories_with_different_environments() {
-    // `shop`, `blog` and `wiki` each have a `dev` environment and a second one, which a layout
-    // names for each of them. A workflow applies all six, and `init` learns about them from it.
+fn init_infers_the_environments_of_each_directory_from_a_github_workflow() {
+    // The directories `shop`, `blog` and `wiki` each have `dev` and a second environment. Each case
+    // lists the names of those three second environments, which differ for all, some or none of
+    // them.
     let layouts = [
         ["prod", "live", "main"],
         ["prod", "prod", "live"],
@@ -203,6 +205,8 @@ fn init_writes_valid_settings_for_directories_with_different_environments() {
         workspace.write(".github/workflows/apply.yml", workflow);
         let init = run(workspace.root(), &["init"]);
         let checked = run(workspace.root(), &["check"]);
+        // With the settings from `init`, the names of all six buckets are known, and none is a
+        // duplicate.
         assert_eq!(checked.code, Some(0), "{}{}", init.out, checked.out);
         assert!(
             checked.out.contains("Compared 6 of 6"),

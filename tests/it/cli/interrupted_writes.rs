@@ -106,7 +106,7 @@ fn assert_loses_nothing(original: &Example, arguments: &[&str]) {
 
 #[test]
 #[ignore = "needs strace"]
-fn cached_state_is_replaced_completely_or_not_at_all() {
+fn interrupted_import_state_never_leaves_a_half_written_cache_file() {
     let workspace = two_stacks();
     workspace.write("saved", state("b"));
     assert_loses_nothing(&workspace, &["import-state", "b", "saved"]);
@@ -121,9 +121,9 @@ fn cached_state_is_replaced_completely_or_not_at_all() {
 
 #[test]
 #[ignore = "needs strace"]
-fn source_files_are_fixed_completely_or_not_at_all() {
+fn interrupted_check_fix_never_leaves_a_half_written_source_file() {
     let workspace = two_stacks();
-    // `--fix` rewrites this `null` tag, so it has two files to change.
+    // `--fix` rewrites a `null` identity tag, so it has to change both of these files.
     let text = indoc! {r#"
         resource "aws_vpc" "v" {
           tags = { "gantrycd:resource-identity" = null }
@@ -136,7 +136,7 @@ fn source_files_are_fixed_completely_or_not_at_all() {
 
 #[test]
 #[ignore = "needs strace"]
-fn a_baseline_and_a_graph_are_written_completely_or_not_at_all() {
+fn interrupted_write_never_leaves_a_partial_baseline_or_graph_file() {
     let workspace = two_stacks();
     // The first round creates the output file, and the second overwrites it.
     for _ in ["new", "existing"] {

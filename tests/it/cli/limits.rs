@@ -1,9 +1,10 @@
 //! Tests for inputs that approach or exceed the limits on how much work the analysis does.
 //! Exceeding one produces an `analysis-limit` note.
 //!
-//! Each entry of `LARGE_INPUTS` generates an expensive stack `c`, next to stacks `a` and `b`, which
-//! manage the same bucket. The expensive expression yields the invalid realm tag `a/b`, so a
-//! `malformed-realm` finding proves that it was fully evaluated.
+//! Each entry of `LARGE_INPUTS`, such as "file of 9 MiB" or "chain of 600 locals", generates an
+//! expensive stack `c`. Its `limit` field names the limit that it exceeds, if any. The expensive
+//! expression yields the invalid realm tag `a/b`, so a `malformed-realm` finding proves that it was
+//! fully evaluated. Next to `c` are the ordinary stacks `a` and `b`, which manage the same bucket.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::large_inputs::{LARGE_INPUTS, LargeInput, repeat};
@@ -39,7 +40,7 @@ fn messages(findings: &[Value], code: &str) -> Vec<String> {
 }
 
 #[test]
-fn large_but_realistic_inputs_are_evaluated_within_the_limits() {
+fn large_but_realistic_configurations_do_not_exceed_the_analysis_limits() {
     for input in LARGE_INPUTS.iter().filter(|it| it.limit.is_none()) {
         let findings = findings(&workspace(input));
         let count = |code| messages(&findings, code).len();
@@ -54,7 +55,7 @@ fn large_but_realistic_inputs_are_evaluated_within_the_limits() {
 
 #[test]
 #[ignore = "slow"]
-fn exceeding_a_limit_produces_a_note_and_other_stacks_are_still_checked() {
+fn exceeding_an_analysis_limit_produces_a_note_and_other_stacks_are_still_checked() {
     for input in LARGE_INPUTS {
         let Some(limit) = input.limit else { continue };
         let findings = findings(&workspace(input));
@@ -78,7 +79,7 @@ fn exceeding_a_limit_produces_a_note_and_other_stacks_are_still_checked() {
 }
 
 #[test]
-fn limit_note_points_at_the_expression_and_does_not_fail_the_check() {
+fn analysis_limit_note_points_at_the_expensive_expression_and_does_not_fail_the_check() {
     let example = workspace_named("file of 9 MiB");
     let checked = run(example.root(), &["check", "c"]);
     assert_eq!(checked.code, Some(0));
@@ -93,6 +94,7 @@ fn explain_says_which_analysis_limit_was_exceeded() {
     let example = workspace_named("chain of 600 locals");
     let limit = "500 levels of expressions and references";
     let text = run(example.root(), &["explain", "c/main.tf:1"]).out;
+    // Undo the line wrapping in the output.
     let unwrapped = text.replace("\n                   ", " ");
     assert!(unwrapped.contains(limit), "{text}");
     let explained = json(&run(
@@ -105,7 +107,7 @@ fn explain_says_which_analysis_limit_was_exceeded() {
 /// Stack `b` destroys the shared bucket if its `count` is 0. `try` and `can` catch a real error,
 /// but exceeding one of our limits must leave the count unknown instead.
 #[test]
-fn a_count_that_exceeds_a_limit_is_not_reported_as_a_destruction() {
+fn a_count_too_expensive_to_evaluate_is_not_assumed_to_destroy_the_resource() {
     let destroys = |count: &str| {
         let example = workspace_named("file of 9 MiB");
         let block = formatdoc! {r#"
@@ -133,7 +135,7 @@ fn a_count_that_exceeds_a_limit_is_not_reported_as_a_destruction() {
 }
 
 #[test]
-fn a_reference_cycle_is_not_reported_as_an_exceeded_limit() {
+fn a_reference_cycle_is_not_reported_as_exceeding_an_analysis_limit() {
     // Any workspace will do, because the test replaces the configuration of stack `c`.
     let example = workspace_named("fileset of 1,100 files");
     let block = indoc! {r#"
@@ -149,7 +151,7 @@ fn a_reference_cycle_is_not_reported_as_an_exceeded_limit() {
 /// If the evaluator copied the whole map for each instance, the number of steps would be quadratic.
 #[test]
 #[ignore = "slow"]
-fn indexing_a_large_map_from_each_instance_stays_within_the_limits() {
+fn indexing_a_large_map_from_each_for_each_instance_stays_within_the_analysis_limits() {
     // Any workspace will do, because the test replaces the configuration of stack `c`.
     let example = workspace_named("chain of 70 locals");
     let entries = repeat(4000, |it| format!("k{it} = \"r\"\n"));
@@ -171,6 +173,7 @@ fn indexing_a_large_map_from_each_instance_stays_within_the_limits() {
     example.write("c/main.tf", blocks);
     let findings = findings(&example);
     assert_eq!(messages(&findings, "analysis-limit"), [""; 0]);
+    // Only the last entry is an invalid realm, so the evaluation reached the end of the map.
     assert_eq!(messages(&findings, "malformed-realm").len(), 1);
 }
 

@@ -14,7 +14,7 @@ const SAME_ACCOUNT: &str = r#""111122223333""#;
 const OTHER_ACCOUNT: &str = r#""444455556666""#;
 const UNKNOWN_ACCOUNT: &str = "";
 
-/// Writes a stack whose remote state hasn't been fetched.
+/// Writes a stack with an S3 backend, no state, and a provider for `account`.
 fn write_unfetched(workspace: &Example, name: &str, account: &str, blocks: &str) {
     let accounts = format!("allowed_account_ids = [{account}]");
     workspace
@@ -49,7 +49,8 @@ fn with_parameter(reader_account: &str, name: &str) -> Example {
     workspace
 }
 
-/// Returns each link in the graph as `CONSUMER OWNER GRADE`.
+/// Returns each link in the graph as `CONSUMER OWNER GRADE`. For example, `b z named` means that
+/// stack `b` definitely uses an object that stack `z` manages.
 fn list_links(workspace: &Example) -> Vec<String> {
     let graph = json(&run(workspace.root(), &["graph", "--format", "json"]));
     let links = graph["dependencies"].as_array().unwrap().iter();
@@ -65,8 +66,9 @@ fn list_links(workspace: &Example) -> Vec<String> {
 }
 
 #[test]
-fn dependency_by_name_is_definite_only_if_the_account_and_name_are_known() {
+fn ssm_parameter_lookup_is_a_definite_dependency_only_if_its_account_and_name_are_known() {
     for (account, name, expected) in [
+        // Each case is the account of `b`, the parameter's name in both stacks, and the links.
         (SAME_ACCOUNT, "/shop/db", &["b z named"][..]),
         (UNKNOWN_ACCOUNT, "/shop/db", &["b z possible"]),
         // `var.env` has no value, so it may differ between the stacks.
@@ -92,7 +94,7 @@ fn a_stack_that_creates_an_object_is_ordered_before_its_consumer() {
 }
 
 #[test]
-fn affected_includes_linked_stacks_only_with_the_dependents_flag() {
+fn affected_lists_downstream_stacks_only_with_the_dependents_flag() {
     let workspace = with_parameter(UNKNOWN_ACCOUNT, "/shop/db");
     let list = |arguments: &[&str]| run(workspace.root(), &[&["affected"], arguments].concat());
     assert_eq!(list(&["z"]).out, "z\n");
@@ -105,7 +107,7 @@ fn affected_includes_linked_stacks_only_with_the_dependents_flag() {
 }
 
 #[test]
-fn explain_shows_a_dependency_by_name_for_both_consumer_and_owner() {
+fn explain_shows_a_cross_stack_data_source_lookup_from_both_sides() {
     let workspace = with_parameter(SAME_ACCOUNT, "/shop/db");
     let text = run(workspace.root(), &["explain", "b"]).out;
     assert!(

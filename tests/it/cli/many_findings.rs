@@ -95,7 +95,7 @@ fn text_output_names_the_stacks_that_share_a_resource_block() {
 /// GitHub only shows the first 10 annotations, so one large duplicate must not crowd out the
 /// others.
 #[test]
-fn github_annotations_cover_each_duplicate_once_before_repeating_any() {
+fn github_format_annotates_every_duplicated_bucket_before_annotating_one_twice() {
     let example = workspace(&[("a", 3), ("b", 2)]);
     let out = run(example.root(), &["check", "--format", "github"]).out;
     // Take the directory from each `::error file=DIRECTORY/main.tf,…` line.
@@ -153,6 +153,7 @@ fn a_baseline_hides_known_findings_only() {
                 .collect::<Vec<_>>(),
         )
     };
+    // A known finding stays suppressed when its line number changes.
     example.write("logs00/main.tf", format!("# moves the block\n\n{BLOCK}"));
     assert_eq!(check(), (Some(0), vec![]));
     // A third stack starts managing the bucket, and only its finding is new.
@@ -185,9 +186,10 @@ fn an_unreadable_or_unwritable_baseline_is_an_error() {
 }
 
 #[test]
-fn a_report_validates_a_limited_number_of_fixes_per_file() {
-    // Both stacks have the same 40 buckets in their state, and only `b` declares them. In a
-    // fixture, `#- PATH` starts a file, and a state has one `ADDRESS arn=ARN` line per resource.
+fn at_most_32_quick_fixes_per_file_are_validated_for_a_report() {
+    // Both stacks have the same 40 buckets in their state, but only `b` declares them, so each
+    // bucket has a finding with a fix. In a fixture, `#- PATH` starts a file, and a state has one
+    // `ADDRESS arn=ARN` line per resource.
     let state = String::from_iter(
         (0..40).map(|n| format!("aws_s3_bucket.b{n} arn=arn:aws:s3:::logs-{n}\n")),
     );

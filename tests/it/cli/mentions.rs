@@ -1,9 +1,10 @@
-//! Tests that our caches don't leak values from state. To find dependencies between stacks, we
-//! record *mentions*: the IDs and names of other objects that appear in a resource's attributes.
-//! Only their hashes may be stored, and never the hash of a password.
+//! Tests how *mentions* are cached. A mention is the ID or name of another object in a resource's
+//! attributes, such as the KMS key of a Lambda function, and reveals a dependency between stacks.
+//! Only its hash may be stored, and never the hash of a password. State that was cached without
+//! mentions has to be refreshed.
 //!
 //! There are two caches. `import-state` saves a stack's *cached state* in `.gantrycd/state`, and
-//! `check` caches the local state files that it has parsed under `$XDG_CACHE_HOME`.
+//! `check` keeps a *parse cache* of local state files under `$XDG_CACHE_HOME`.
 
 use std::fs;
 use std::path::Path;
@@ -69,10 +70,11 @@ fn read_all_files(path: &Path) -> String {
 }
 
 #[test]
-fn ids_found_in_state_attributes_are_cached_only_as_hashes() {
+fn arns_of_other_objects_in_state_attributes_are_cached_only_as_hashes() {
     let (workspace, cache) = (workspace_with_cached_state(), Example::empty());
-    // Add a stack with a local state file, and run `check` with the parse cache turned on. Files
-    // are only cached once they are no longer brand new.
+    // Add a stack whose local state file has the same function, renamed to `local`. Then run
+    // `check` with the parse cache turned on. Files are only cached once they are no longer brand
+    // new.
     workspace.write("local/terraform.tfstate", state().replace(":web", ":local"));
     wait_until_cacheable();
     let mut check = binary(workspace.root(), &["check"]);
@@ -86,6 +88,7 @@ fn ids_found_in_state_attributes_are_cached_only_as_hashes() {
 
     let cached_state = read_all_files(&workspace.path(".gantrycd"));
     let parse_cache = read_all_files(cache.root());
+    // The function's own ARN is stored as is, which shows that the local state was cached.
     assert!(parse_cache.contains("function:local"));
     // Both caches name the attribute that contains a mention, but not its value.
     for text in [cached_state, parse_cache] {
@@ -124,7 +127,7 @@ fn state_cached_by_an_older_release_is_usable_but_flagged_for_refresh() {
         let errors = refresh.env("PATH", "").output().unwrap().stderr;
         errors.starts_with(b"[1/1] web: ")
     };
-    // `gaps` lists what couldn't be checked.
+    // Freshly cached state needs no refresh, and leaves no `gaps` (things that weren't checked).
     assert_eq!(
         (check_coverage()["gaps"].take(), is_refreshed()),
         (json!([]), false)
@@ -145,6 +148,7 @@ fn state_cached_by_an_older_release_is_usable_but_flagged_for_refresh() {
     ]);
     workspace.write(path, cached.to_string());
     let coverage = check_coverage();
+    // The function is still compared with other stacks' resources.
     assert_eq!(coverage["compared"], 1);
     assert_eq!(coverage["gaps"][0]["reason"], "unknown-uses");
     assert_eq!(
@@ -289,7 +293,7 @@ fn state_with_password(password: &str) -> String {
 
 /// If every password produces the same cached state, nobody can use that file to confirm a guess.
 #[test]
-fn cached_state_is_identical_whatever_the_passwords_are() {
+fn cached_state_does_not_depend_on_the_passwords_in_the_original_state() {
     let cache_resources = |password| {
         let workspace = Example::empty();
         workspace.write(

@@ -132,7 +132,7 @@ fn workspace() -> (Example, Vec<String>) {
     }
     let names = Vec::from_iter(AWKWARD_NAMES.iter().map(|name| string_literal(name)));
     // Also use the names in our own settings and in the GitHub settings, partly in invalid places
-    // so that error messages quote them.
+    // so that error messages quote them. `names[1]` is the name with Markdown and HTML.
     let (markdown_name, names) = (&names[1], names.join(", "));
     let globs = format!(r#"[{markdown_name}, "a`[Z](e.example)"]"#);
     write(
@@ -211,12 +211,13 @@ fn special_characters_are_escaped_in_the_output_of_every_command() {
         println!("{arguments:?}");
         let output = output(&example, &arguments);
         assert!(output.contains("BREAK"), "no name in: {output}");
+        // No control characters, CI commands or line breaks from a name may get through.
         assert_names_stay_text(&output);
     }
 }
 
 #[test]
-fn names_cannot_inject_ci_commands_into_junit_or_github_reports() {
+fn stack_and_resource_names_cannot_inject_ci_commands_into_junit_or_github_reports() {
     let (example, _) = workspace();
     let junit = output(&example, &["check", "--format", "junit"]);
     // The `[` is escaped, so that CI doesn't see an `##[error]` command.
@@ -233,7 +234,7 @@ fn names_cannot_inject_ci_commands_into_junit_or_github_reports() {
 }
 
 #[test]
-fn names_cannot_inject_markup_into_the_markdown_report() {
+fn stack_and_resource_names_cannot_inject_markup_into_the_markdown_report() {
     let (example, _) = workspace();
     let markdown = run(example.root(), &["check", "--format", "markdown"]).out;
     let mut headings = 0;
@@ -281,7 +282,7 @@ fn explain_accepts_stack_names_with_special_characters() {
 }
 
 #[test]
-fn json_output_preserves_names_exactly() {
+fn json_output_preserves_special_characters_in_stack_names() {
     let (example, _) = workspace();
     for command in ["export", "status", "graph"] {
         let document = crate::cli::json(&run(example.root(), &[command, "--format", "json"]));
@@ -293,7 +294,7 @@ fn json_output_preserves_names_exactly() {
 }
 
 #[test]
-fn names_cannot_inject_mermaid_directives() {
+fn stack_names_cannot_inject_directives_into_a_mermaid_graph() {
     let (example, _) = workspace();
     let graph = run(example.root(), &["graph", "--format", "mermaid"]).out;
     // One name contains the directive `%%{init: {}}%%`.
@@ -342,7 +343,8 @@ fn assert_plain_markdown(markdown: &str) -> Vec<String> {
     code
 }
 
-/// Returns the LSP position at the end of each keyword that may have a hover or completions.
+/// Returns the LSP position at the end of each word in the templates above that may have a hover or
+/// completions.
 fn word_positions(text: &str) -> Vec<Value> {
     let word = regex::Regex::new(r#"resource|data|provider|gantrycd|described|REALM|bare|: ""#);
     let word = word.unwrap();
@@ -355,7 +357,7 @@ fn word_positions(text: &str) -> Vec<Value> {
 }
 
 #[test]
-fn special_characters_are_escaped_in_hovers_completions_and_labels() {
+fn special_characters_in_names_are_escaped_in_hovers_and_other_editor_text() {
     let (example, files) = workspace();
     let hints = json!({ "inlayHints": { "enable": true } });
     let mut editor = TestEditor::builder(example.root())
@@ -435,7 +437,7 @@ fn strings_at(list: &Value, pointer: &str) -> Vec<String> {
 
 /// VS Code shows `[label](command:…)` in a notification as a link that runs the command.
 #[test]
-fn names_cannot_inject_command_links_into_notifications() {
+fn stack_names_and_settings_cannot_inject_command_links_into_editor_notifications() {
     const LINK: &str = "[Z](command:z)";
     let example = Example::empty();
     let backend = indoc! {r#"
@@ -448,6 +450,8 @@ fn names_cannot_inject_command_links_into_notifications() {
         .env("PATH", example.path("none"))
         .settings(json!({ "checks": { LINK: "off" } }))
         .start();
+    // Provoke four messages that quote the link: an unknown check in the settings, an unknown
+    // subject for `explain`, an unknown stack, and a refresh that can't find Terraform.
     let invalid_setting = take_warning(&mut editor);
     let unknown_subject = editor
         .execute("gantrycd.explain", json!([{ "subject": LINK }]))

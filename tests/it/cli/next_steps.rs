@@ -64,7 +64,8 @@ fn status_suggests_the_next_step_for_each_stack() {
     // `tagged` needs the same advice as `envs`, so it is listed below it instead of on its own
     // line.
     assert!(status.contains("--all-workspaces`\n  same for 1 more stack:\n    tagged\n"));
-    // Keep only the advice on each stack's line. The stack `done` has state, so it needs none.
+    // Keep only the advice on each stack's line. The stacks are `complete`, `done`, `envs`, `it's
+    // local` and `partial`, in that order. `done` has state, so it needs no advice.
     let steps = status
         .lines()
         .filter(|line| !line.starts_with(' '))
@@ -119,6 +120,7 @@ fn status_omits_credentials_from_backend_addresses() {
         ),
     ];
     for (kind, name, value, expected) in backends {
+        // `run` fails the test if this string appears anywhere in the output.
         let value = value.replace("SECRET", "not-a-real-secret");
         workspace.write(
             "main.tf",

@@ -49,8 +49,9 @@ fn plan_that_deletes(resource_type: &str, values: &Value) -> String {
     .to_string()
 }
 
-/// Creates a change that deletes a zone in stack `dns`, and the record that stack `web` has in that
-/// zone. `web` must therefore be applied first. The saved plans are `dns.plan` and `web.plan`.
+/// Creates stack `dns`, whose state has a zone, and stack `web`, whose state has a record in that
+/// zone. Neither declares its resource any longer, so both are about to be deleted, and `web` must
+/// be applied first. The matching saved plans are `dns.plan` and `web.plan`.
 fn deleted_zone() -> Example {
     let workspace = Example::empty();
     let zone = json!({ "arn": "arn:aws:route53:::hostedzone/Z1", "tags": {}, "tags_all": {} });
@@ -92,12 +93,14 @@ fn before_apply_flag_fails_only_for_a_stack_that_must_wait_for_another() {
     ] {
         assert!(run_expecting(&workspace, command, 0).out.contains(TITLE));
     }
+    // A baseline suppresses the finding, like any other.
     run_expecting(&workspace, "check --write-baseline known.json", 0);
     let known = run_expecting(&workspace, "check --baseline known.json", 0);
     assert!(!known.out.contains(TITLE), "{known:#?}");
 
-    // `--before-apply` turns the finding into an error for `dns`. It fails even if only `web` is
-    // checked, if the finding is in a baseline, or if `web` has a plan too.
+    // `--before-apply` turns the finding into an error for `dns`, although its `harm` is null
+    // because it isn't a breaking change. The check fails even if only `web` is checked, if the
+    // finding is in a baseline, or if `web` has a plan too.
     let gate = "check --plan dns=dns.plan --before-apply";
     for options in ["", " web", " --baseline known.json", " --plan web=web.plan"] {
         let failed = run_expecting(&workspace, &format!("{gate}{options} --format json"), 1);
@@ -122,7 +125,7 @@ fn before_apply_flag_fails_only_for_a_stack_that_must_wait_for_another() {
 }
 
 #[test]
-fn upstream_stacks_are_ordered_first_unless_they_must_wait_for_a_consumer() {
+fn upstream_stack_is_applied_first_unless_it_deletes_what_a_downstream_stack_still_uses() {
     let workspace = deleted_zone();
     // `api` only reads the state of `dns`, so it follows `dns` as usual.
     workspace.write("api/main.tf", READER);
@@ -204,7 +207,7 @@ fn stacks_that_must_wait_for_each_other_have_no_safe_order() {
 }
 
 #[test]
-fn graph_does_not_show_a_required_apply_order_as_a_breaking_change() {
+fn graph_shows_no_breaking_change_for_a_deletion_that_is_safe_in_the_right_apply_order() {
     let graph = json(&run_expecting(&deleted_zone(), "graph --format json", 0));
     // These two fields list the breaking changes and the conflicts between stacks.
     assert_eq!([&graph["harms"], &graph["overlaps"]], [&json!([]); 2]);

@@ -10,7 +10,8 @@ use indoc::{formatdoc, indoc};
 
 use super::{Run, json, run};
 
-/// Calls that work in both Terraform and Terragrunt. `PLACE` is replaced with one of [`PLACES`].
+/// Calls that work in both Terraform and Terragrunt. `PLACE` is replaced with one of [`PLACES`],
+/// each of which contains the [`DATA`] files. See [`create_disk`] for the layout.
 const FUNCTIONS: [&str; 8] = [
     r#"file("PLACE/name")"#,
     r#"templatefile("PLACE/name", {})"#,
@@ -105,8 +106,9 @@ fn run_in_infra(disk: &Example, arguments: &[&str]) -> Run {
     run(&disk.path("repository/infra"), arguments)
 }
 
-/// Asserts that all `count` buckets are compared if `is_read`. Otherwise none may be, and the
-/// summary must name `reader` as the file that tried to read outside the repository.
+/// If `is_read`, asserts that the calls could read their files, so that all `count` buckets are
+/// compared. Otherwise, asserts that none is, and that the summary names the file `reader` as the
+/// one that tried to read outside the repository.
 fn assert_coverage(disk: &Example, count: usize, is_read: bool, reader: &str) {
     let summary = run_in_infra(disk, &["check", "--details"]).out;
     let compared = if is_read { count } else { 0 };
@@ -153,8 +155,8 @@ fn terragrunt_functions_cannot_read_outside_the_repository() {
 fn fileset_does_not_follow_symlinks_out_of_the_repository() {
     let disk = create_disk();
     for (name, is_read) in [("inner", true), ("outer", false)] {
-        // `fileset` searches a directory of the stack, which contains a symlink to `data` or
-        // `home`.
+        // `fileset` searches `a/inner` or `a/outer`. Each contains a symlink that leads, through
+        // `inner-link` or `outer-link`, to `data` or `home`.
         let link = disk.path(&format!("repository/infra/a/{name}/link"));
         // Writing a file creates that directory.
         disk.write(&format!("repository/infra/a/{name}/other"), "");

@@ -21,12 +21,13 @@ fn resource(resource_type: &str, values: &Value) -> Value {
     })
 }
 
+/// Builds a state in the format of `terraform show -json`.
 fn state(resources: &[Value]) -> Value {
     json!({ "format_version": "1.0", "values": { "root_module": { "resources": resources } } })
 }
 
-/// Returns the attributes of a conditional IAM grant for `member` on the project `shop-prod`. Its
-/// condition also contains [`EMAIL`], which must not be cached from there either.
+/// Returns the attributes of a conditional IAM grant for `member` on the project `shop-prod`. The
+/// condition contains [`EMAIL`], to test that the address isn't cached from there.
 fn grant(member: &str) -> Value {
     let condition =
         [json!({ "title": "t", "expression": format!("a\n{EMAIL}"), "description": "" })];
@@ -57,7 +58,8 @@ fn workspace() -> Example {
     example
 }
 
-/// Returns the [`harms`] when the saved plan for `live/b` contains this change.
+/// Checks a saved plan for `live/b` that contains this change, and returns the findings as
+/// [`harms`] formats them.
 fn check_plan(example: &Example, resource_type: &str, change: Value) -> Vec<String> {
     let mut entry = resource(resource_type, &change["before"]);
     // The prior state contains the resource, unless the plan creates it.
@@ -141,7 +143,7 @@ fn workspace_with_cached_state() -> Example {
 }
 
 #[test]
-fn cached_state_stores_only_a_hash_of_an_email_address() {
+fn conflict_over_an_iam_grant_is_detected_from_a_cached_hash_of_the_email_address() {
     let example = workspace_with_cached_state();
     assert_eq!(harms(&example, &[]), ["same-slot destroys"]);
     // Collect the cached files, including those in subdirectories such as `live`.
@@ -157,8 +159,9 @@ fn cached_state_stores_only_a_hash_of_an_email_address() {
             !cached.contains(EMAIL) && cached.contains("sha256:"),
             "{cached}"
         );
-        // Make it look like cached state from an older release, which didn't record overlaps. The
-        // checksum would no longer match, so rename its key.
+        // For the second half of the test, imitate an older release, which didn't record overlaps:
+        // remove `overlaps` from the list of what the file records. The checksum would no longer
+        // match, so disable it by renaming its key.
         let cached = cached.replace("\"checksum\"", "\"unused\"");
         std::fs::write(path, cached.replace(r#","overlaps""#, "")).unwrap();
     }
@@ -171,7 +174,7 @@ fn cached_state_stores_only_a_hash_of_an_email_address() {
 }
 
 #[test]
-fn an_overlap_appears_in_explain_and_graph_and_can_be_baselined() {
+fn conflict_over_an_iam_grant_appears_in_explain_and_graph_and_can_be_baselined() {
     let example = workspace_with_cached_state();
     let explained = run(
         example.root(),
@@ -179,6 +182,7 @@ fn an_overlap_appears_in_explain_and_graph_and_can_be_baselined() {
     );
     assert!(explained.out.contains("overlaps with"), "{}", explained.out);
     let graph = json(&run(example.root(), &["graph", "--format=json"]));
+    // The `cause` is the resource whose apply revokes the grant.
     assert_eq!(graph["overlaps"][0]["cause"]["stack"], "live/b");
     // The graph draws a line between the stacks for an overlap, and none for a duplicate.
     assert_eq!(

@@ -1,9 +1,11 @@
 //! Tests for `check --plan` and `explain --plan`, which read a saved Terraform or OpenTofu plan.
 //!
 //! Each case in `tests/data/cases/plans` has two stacks, `live/a` and `live/b`, a real `plan.json`
-//! for `live/b`, and an `expected.json`. Several tests use the case `replace-option`, in which
-//! `plan -replace` replaces the topic `pager`, which both stacks manage. A finding's `harm` says
-//! what the apply does, such as `destroys` or `fails`.
+//! for `live/b`, and an `expected.json`. For example, in the case `replace-option`, `plan -replace`
+//! replaces the topic `pager`, which both stacks manage. Its `expected.json` asks for a finding
+//! that names `live/a` and `aws_sns_topic.pager`, and says "destroy" or "replace".
+//!
+//! A finding's `harm` field says what the apply does, such as `destroys` or `fails`.
 
 mod changes;
 mod wrong_input;
@@ -16,6 +18,7 @@ use serde_json::Value;
 
 use crate::cli::{Run, binary, json, run};
 
+/// Returns the directory that contains the cases.
 fn cases() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/cases/plans")
 }
@@ -96,7 +99,7 @@ fn assert_expected(example: &Example) {
 }
 
 #[test]
-fn real_plans_produce_the_expected_findings_with_and_without_state() {
+fn check_reports_the_conflicts_in_recorded_terraform_plans_with_or_without_a_state_file() {
     for entry in fs::read_dir(cases()).unwrap() {
         let example = Example::copy_of(&entry.unwrap().path());
         assert_expected(&example);
@@ -186,8 +189,8 @@ fn a_plan_can_be_checked_for_a_terraform_workspace_without_state() {
 #[test]
 fn a_plan_file_is_neither_discovered_as_a_stack_nor_cached() {
     let example = case("replace-option");
-    // Plant a marker in the plan to search the cache for, and give the file a name that would
-    // normally be discovered as a stack.
+    // Rename the resource `pager` to `onlyinplan` in the plan, as a marker to search the cache for.
+    // Then save the plan under a name that would normally be discovered as a stack.
     let plan = example.read("plan.json").replace(
         "\"name\":\"pager\",\"provider",
         "\"name\":\"onlyinplan\",\"provider",

@@ -1,10 +1,11 @@
 //! Tests for *provider files*, JSON files in which users define the conflict rules for a private
 //! provider.
 //!
-//! In the workspace `private-provider.txt`, the stacks `live/shop` and `live/web` both declare the
-//! feature switch `flags_switch.checkout`, and only `live/shop` has applied it. The rule in
-//! `rules/flags.json` has `"key": ["name"]`, meaning that two switches with the same name conflict,
-//! so `check` reports `same-slot`.
+//! `read_incident` creates a workspace from a file in `tests/data/cases/incidents`. In
+//! `private-provider.txt`, the stacks `live/shop` and `live/web` both declare the feature switch
+//! `flags_switch.checkout`, and only `live/shop` has applied it. `rules/flags.json` has one rule,
+//! `{"type": "flags_switch", "role": "slot", "key": ["name"], …}`. It means that two switches with
+//! the same `name` conflict, which `check` reports under the code `same-slot`.
 
 use gantrycd_support::example::Example;
 use indoc::indoc;
@@ -46,16 +47,17 @@ fn import_state(workspace: &Example) {
 }
 
 #[test]
-fn a_custom_rule_never_prints_or_stores_the_state_value_it_compares() {
+fn state_value_compared_by_a_custom_provider_rule_is_never_printed_or_cached() {
     let (workspace, _) = read_incident("private-provider.txt");
-    // Plant a secret token in the switch's state.
+    // In the switch's state, replace the attribute `enabled` with a secret `token`.
     edit(
         &workspace,
         STATE,
         "\"enabled\":true",
         r#""token":"planted""#,
     );
-    // Give `live/web` the same state, but change the lineage, which starts with `32583117`.
+    // Give `live/web` the same switch and token. Changing the start of the `lineage` makes it a
+    // separate state instead of a copy.
     workspace.write(
         "live/web/terraform.tfstate",
         workspace.read(STATE).replace("32583117", "0"),
@@ -76,12 +78,13 @@ fn a_custom_rule_never_prints_or_stores_the_state_value_it_compares() {
 }
 
 #[test]
-fn cached_state_must_be_refreshed_when_a_rule_needs_a_new_attribute() {
+fn cached_state_must_be_refreshed_when_a_custom_provider_rule_compares_a_new_attribute() {
     let (workspace, _) = read_incident("private-provider.txt");
     import_state(&workspace);
     assert!(output(&workspace, "check").contains("[same-slot]"));
-    // Add `enabled` to the rule's key, with `false` as its default. The real value is `true` but
-    // wasn't cached, so falling back to the default would invent a conflict.
+    // Make the rule compare `enabled` too, where `, =false` means that it defaults to `false`, the
+    // value in `live/web`. In `live/shop` it is `true` but wasn't cached, so falling back to the
+    // default would invent a conflict.
     edit(
         &workspace,
         RULES,
@@ -97,7 +100,7 @@ fn cached_state_must_be_refreshed_when_a_rule_needs_a_new_attribute() {
 }
 
 #[test]
-fn a_missing_or_unreadable_provider_file_fails_the_check() {
+fn a_missing_or_unreadable_file_of_custom_provider_rules_fails_the_check() {
     // In this variant, the stacks use different flag servers, so there is no conflict.
     let (workspace, _) = read_incident("private-provider-quiet.txt");
     let expect_failure = |title: &str| {
@@ -116,10 +119,10 @@ fn a_missing_or_unreadable_provider_file_fails_the_check() {
 }
 
 #[test]
-fn a_note_in_a_custom_rule_cannot_inject_terminal_or_ci_commands() {
+fn text_in_a_custom_provider_rule_cannot_inject_terminal_or_ci_commands() {
     let (workspace, _) = read_incident("private-provider.txt");
-    // A rule's `note` is shown in its findings. This one has JSON escapes, a terminal escape
-    // sequence and a GitHub Actions command. It is inserted before the rule's `role` key.
+    // Add a `note` to the rule, just before its `role` key. Findings show this text, which has JSON
+    // escapes, a terminal escape sequence and a GitHub Actions command.
     let note = r#""note": "Ask \"caf\u00e9\" \u001b[2J\n::error::x", "role""#;
     workspace.write(RULES, workspace.read(RULES).replacen("\"role\"", note, 1));
     let text = output(&workspace, "check");

@@ -1,9 +1,10 @@
 //! Tests how a resource's *identity*, the ID by which we match it across stacks, is read from state
 //! when there is no usable ARN. That applies to Google Cloud, Azure and some AWS types. One source
-//! is the `identity` object that Terraform and OpenTofu record in state.
+//! is the `identity` object that Terraform and OpenTofu record in state. Secrets that sit next to
+//! the ID must not be kept.
 //!
 //! A resource without an identity has a reason code instead. In those codes, `unanchored` means
-//! that the ID is ambiguous, and `foreign` that it belongs to another object.
+//! that the ID doesn't identify a single object, and `foreign` that it belongs to another object.
 
 use gantrycd_support::example::{self, Example};
 use serde_json::Value;
@@ -31,7 +32,7 @@ fn identities(state: &str) -> Vec<String> {
 }
 
 #[test]
-fn resources_without_an_arn_use_the_resource_identity_that_opentofu_records() {
+fn aws_resources_without_an_arn_are_identified_by_the_identity_object_in_state() {
     let expected = [
         // Such an ID has the form `aws:ACCOUNT:REGION:KEY=VALUE&…`.
         "aws_network_acl_rule.all \
@@ -79,16 +80,21 @@ fn explain_says_why_a_resource_has_no_identity() {
     // Sets our identity label, where `null` opts out. `terraform_labels` includes the provider's
     // default labels.
     let labels = |value| json!({ "terraform_labels": { "gantrycd_resource-identity": value } });
-    // Each case is a resource type, its attributes, the reason code and the deciding rule.
+    // Each case is a resource type, its attributes, the reason code, and the name of the rule that
+    // `explain` prints after "decided by". A type that ends in `_x` is made up, and stands for any
+    // type of its provider.
     #[rustfmt::skip]
     let cases = [
         ("azapi_x", json!({}), "unsupported-provider", "provider"),
-        // A type that ends in `_x` is made up, and stands for any type of its provider.
+        // The label opts out. Any other value in the default labels would give every resource the
+        // same ID.
         ("google_x", labels("null"), "opted-out-by-tag", "opt-out-tag"),
         ("google_x", labels("x"), "identity-in-default-tags", "default-tags-id"),
         ("azurerm_x", json!({ "tags": { "gantrycd:resource-identity-realm": "" } }), "malformed-realm", "realm"),
+        // A route has no ARN, so it needs an `identity` object, and one with a region.
         ("aws_route", json!({}), "no-recorded-identity", "terraform-identity"),
         ("aws_route", json!({ "region": null }), "unanchored-identity", "terraform-identity"),
+        // The `arn` of an event target is that of the object it invokes.
         ("aws_cloudwatch_event_target", json!({}), "foreign-arn", "foreign-arn"),
         ("aws_glue_connection", json!({ "arn": "arn:aws:s3:::x" }), "other-catalog", "other-catalog"),
         ("aws_acmpca_policy", json!({}), "no-arn", "arn-attribute"),
@@ -96,6 +102,7 @@ fn explain_says_why_a_resource_has_no_identity() {
         ("aws_sqs_queue_policy", json!({}), "no-id", "queue-url"),
         ("azurerm_x", json!({ "id": "x" }), "unanchored-id", "id"),
         ("google_bigquery_job", json!({}), "foreign-id", "foreign-id"),
+        // This link points at an emulator.
         ("google_x", json!({ "self_link": "http://localhost/x" }), "other-universe", "other-universe"),
     ];
     for (resource_type, values, reason, rule) in cases {
@@ -135,8 +142,9 @@ fn sensitive_and_unneeded_values_are_dropped_when_reading_state() {
     let label = json!({ "gantrycd_resource-identity": secret });
     let tag = json!({ "gantrycd:resource-identity": secret });
     // Each case is a resource type, its attributes, and the attribute marked as sensitive, if any.
-    // The secret is also in every instance's `identity`. It must be dropped everywhere, because it
-    // is either marked as sensitive or in a place that this type's identity doesn't come from.
+    // The secret is also in every instance's `identity` object. It must never be kept: where an
+    // attribute is marked, because it is sensitive, and otherwise because this type doesn't take
+    // its identity from that place.
     for (resource_type, attributes, sensitive) in [
         ("random_string", json!({ "id": secret }), ""),
         (
@@ -175,7 +183,8 @@ fn sensitive_and_unneeded_values_are_dropped_when_reading_state() {
         });
         let read =
             gantrycd_inputs::state::read(state(resource_type, &instance).as_bytes()).unwrap();
-        // The debug output shows everything that was kept of the instance.
+        // `rows` has one entry per resource instance, whose debug output shows everything that was
+        // kept.
         assert!(
             !format!("{:?}", read.rows.unpack_all()[0]).contains(secret),
             "{read:?}"

@@ -57,8 +57,9 @@ fn markdown_starts_with_breaking_changes_and_ends_with_what_was_not_compared() {
     assert!(positions.is_sorted(), "{markdown}");
 }
 
-/// An incident is a workspace in `tests/data/cases/incidents`. A finding is a breaking change if it
-/// has a `harm` field that isn't null.
+/// `incidents()` yields sample workspaces in which one stack is about to break another, and
+/// harmless lookalikes, each with its JSON report. A finding is a breaking change if its `harm`
+/// field isn't null.
 #[test]
 #[ignore = "slow"]
 fn markdown_headline_says_whether_the_next_apply_breaks_another_stack() {
@@ -82,6 +83,7 @@ fn markdown_headline_says_whether_the_next_apply_breaks_another_stack() {
 
 #[test]
 fn markdown_without_state_says_that_not_everything_was_compared() {
+    // This workspace has a single stack, with a VPC and no state.
     let markdown = check(&Example::with_backend_file(), "markdown");
     let headline = "## gantrycd-ls: no findings, but not everything was compared\n";
     assert!(markdown.starts_with(headline), "{markdown}");
@@ -126,7 +128,7 @@ fn long_markdown_is_truncated_to_fit_a_comment_but_keeps_breaking_changes() {
 }
 
 #[test]
-fn gitlab_fingerprint_changes_when_a_finding_gets_worse_but_not_when_it_moves() {
+fn gitlab_fingerprint_changes_when_a_duplicate_becomes_destructive_but_not_when_its_line_moves() {
     let workspace = workspace();
     let issues = || serde_json::from_str::<Vec<Value>>(&check(&workspace, "gitlab")).unwrap();
     let in_legacy = || {
@@ -142,6 +144,7 @@ fn gitlab_fingerprint_changes_when_a_finding_gets_worse_but_not_when_it_moves() 
     let before = in_legacy();
     assert_eq!(before["severity"], "major");
 
+    // Move the block down by one line.
     workspace.write(
         "legacy/main.tf",
         "\n".to_owned() + &workspace.read("legacy/main.tf"),
@@ -187,7 +190,7 @@ fn concise_format_prints_one_line_per_finding() {
 }
 
 #[test]
-fn report_option_writes_the_same_text_that_format_option_prints() {
+fn file_written_by_the_report_option_matches_standard_output_in_every_format() {
     let workspace = workspace();
     let formats = [
         "text", "concise", "json", "sarif", "github", "gitlab", "markdown", "junit",

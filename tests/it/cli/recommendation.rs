@@ -33,8 +33,8 @@ fn two_environments() -> Example {
     workspace
 }
 
-/// Adds a bucket, whose global name can be compared without any setup. "Another step" is only
-/// offered once at least one resource is compared.
+/// Adds a bucket, whose global name can be compared without any setup. Once at least one resource
+/// is compared, the advice may include a second suggestion, headed "Another step".
 fn with_bucket(workspace: Example) -> Example {
     workspace.write(
         "dev/api/bucket.tf",
@@ -45,7 +45,7 @@ fn with_bucket(workspace: Example) -> Example {
 
 /// Returns the output of `status` from "Next step" onward, and asserts that `init` prints the same.
 /// `check` must print the first step, or refer to `status` if that step needs several lines.
-fn find_step(workspace: &Example) -> String {
+fn next_step_advice(workspace: &Example) -> String {
     let [init, status, check] = ["init", "status", "check"].map(|command| {
         let done = run(workspace.root(), &[command]);
         let text = done.out + &done.err;
@@ -73,8 +73,9 @@ struct Summary {
     errors: u64,
 }
 
-/// Appends the `stack` blocks in `step` to `gantrycd.hcl`, and runs `check`. Placeholders such as
-/// `ID_OF_DEV` are left in, and work as labels for the accounts.
+/// Follows the advice in `step` by appending its `stack` blocks to `gantrycd.hcl`, and then runs
+/// `check`. Placeholders such as `ID_OF_DEV` are left in, because any string can stand for an
+/// account.
 fn paste(workspace: &Example, step: &str) -> Summary {
     let old = std::fs::read_to_string(workspace.path("gantrycd.hcl")).unwrap_or_default();
     let blocks = step.lines().filter(|line| line.starts_with("  stack "));
@@ -93,7 +94,7 @@ fn paste(workspace: &Example, step: &str) -> Summary {
 #[test]
 fn refresh_is_recommended_along_with_an_alternative_that_needs_no_credentials() {
     let workspace = with_bucket(two_environments());
-    let step = find_step(&workspace);
+    let step = next_step_advice(&workspace);
     assert_eq!(
         step,
         indoc! {r#"
@@ -111,17 +112,18 @@ fn refresh_is_recommended_along_with_an_alternative_that_needs_no_credentials() 
         }
     );
     assert_eq!(
-        find_step(&workspace),
+        next_step_advice(&workspace),
         "Next step: run `gantrycd-ls refresh --all`\n"
     );
 }
 
 #[test]
-fn one_account_id_per_directory_is_enough_to_reveal_a_duplicate() {
+fn pasting_the_recommended_account_settings_reveals_a_duplicate_without_state() {
     let workspace = two_environments();
     // This queue has the same name as the one in `prod/web`.
     write_queue(&workspace, "prod/web-us", "web");
-    let step = find_step(&workspace);
+    let step = next_step_advice(&workspace);
+    // The advice asks for two account IDs: one for `dev/*`, and one for `prod/*`.
     assert_eq!(step.matches("ID_OF_").count(), 2, "{step}");
     assert_eq!(
         paste(&workspace, &step),
@@ -133,12 +135,12 @@ fn one_account_id_per_directory_is_enough_to_reveal_a_duplicate() {
 }
 
 #[test]
-fn recommended_settings_can_be_pasted_next_to_an_existing_stack_block() {
+fn recommended_stack_block_does_not_clash_with_one_already_in_gantrycd_hcl() {
     let workspace = two_environments();
-    // The recommended block would normally have this same label.
+    // The advice would normally add its own `stack "dev/*"` block, which would repeat this one.
     workspace.write("gantrycd.hcl", "stack \"dev/*\" { tool = \"tofu\" }\n");
     assert_eq!(
-        paste(&workspace, &find_step(&workspace)),
+        paste(&workspace, &next_step_advice(&workspace)),
         Summary {
             compared: 4,
             errors: 0
@@ -152,9 +154,10 @@ fn setting_the_region_is_recommended_once_the_account_is_known() {
     for name in ["dev/api", "dev/web", "prod/api", "prod/web"] {
         let path = format!("{name}/main.tf");
         let text = std::fs::read_to_string(workspace.path(&path)).unwrap();
+        // Remove the region from the provider block.
         workspace.write(&path, text.replace(r#"{ region = "eu-west-1" }"#, "{}"));
     }
-    let step = find_step(&workspace);
+    let step = next_step_advice(&workspace);
     let advice = "Another step (no credentials needed): add this to gantrycd.hcl, filling in your \
                   account IDs\n";
     assert!(step.contains(advice), "{step}");
@@ -167,7 +170,7 @@ fn setting_the_region_is_recommended_once_the_account_is_known() {
         }
     );
     let advice = "set the `region` that you deploy to in the provider block";
-    assert!(find_step(&workspace).contains(advice));
+    assert!(next_step_advice(&workspace).contains(advice));
 }
 
 #[test]
@@ -250,7 +253,7 @@ fn terragrunt_advice_asks_for_needed_environment_variables_but_not_secrets() {
         "#},
     );
     // The backend needs `ENV`, whereas `API_TOKEN` must not be asked for.
-    let step = find_step(&workspace);
+    let step = next_step_advice(&workspace);
     assert!(
         step.ends_with("`environment = { ENV = \"VALUE\" }`\n"),
         "{step}"
@@ -275,12 +278,13 @@ fn suggested_variables_block_keeps_the_existing_var_files_in_effect() {
     workspace.write("a/dev.tfvars", "env = \"dev\"\n");
     let settings = "stack \"a\" { var_files = [\"*.tfvars\"] }\n";
     workspace.write("gantrycd.hcl", settings);
-    let step = find_step(&workspace);
+    let step = next_step_advice(&workspace);
     // `env` comes from `dev.tfvars`, and the suggested block sets `team`. The bucket is only
     // compared if both apply.
     let advice_end = "like the one below\n";
     let (_, block) = step.split_once(advice_end).expect(&step);
     workspace.write("gantrycd.hcl", format!("{settings}{block}"));
+    // The block is already in place, so there is nothing more to paste.
     assert_eq!(
         paste(&workspace, ""),
         Summary {
@@ -291,7 +295,7 @@ fn suggested_variables_block_keeps_the_existing_var_files_in_effect() {
 }
 
 #[test]
-fn advice_about_a_directory_without_a_backend_comes_after_fetching_state() {
+fn next_step_recommends_fetching_state_before_dealing_with_a_directory_that_has_no_backend() {
     // The directory `loose` has no backend, so it may not be a stack. While there is state to
     // fetch, that is recommended first.
     let loose = "resource \"aws_sqs_queue\" \"q\" {}\n";
@@ -349,7 +353,7 @@ fn status_groups_stacks_with_the_same_advice() {
 }
 
 #[test]
-fn status_names_the_variable_that_prevents_comparing_a_subnet() {
+fn status_names_the_variable_whose_value_is_needed_to_check_a_subnet_for_conflicts() {
     let workspace = Example::empty();
     workspace.write(
         "app/main.tf",

@@ -16,7 +16,7 @@ pub(crate) fn workspace() -> Example {
 }
 
 /// Descriptions that were reworded after the release, as `[field, released text, current text]`.
-/// This one explains why a type supports tags. Scripts read the boolean next to it instead.
+/// The only one explains why a type supports tags, and scripts read the boolean next to it instead.
 const REWORDED: [[&str; 3]; 1] = [[
     "explain.resources.takes_tags.evidence",
     "as aws_s3_bucket.customer_uploads in this stack's state shows",

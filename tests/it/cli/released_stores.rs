@@ -1,7 +1,10 @@
-//! Tests that each release's flags, finding codes and JSON fields still exist, and that the state
-//! it cached still works. A `Release` is named after its commit, and `Release::that_changed(paths)`
-//! lists those in which the given recordings in `tests/released` differ from the previous
-//! release's.
+//! Tests compatibility with every earlier release: its flags, finding codes and JSON fields must
+//! still exist, and its caches, baselines and reports must still work or match.
+//!
+//! `tests/released` has the files that each `Release`, named after its commit, wrote or printed.
+//! For example, `flags.txt` lists its flags, `stored` is its `.gantrycd` cache, and `mixed-output`
+//! is its JSON output. A release only has its own copy of a file if it changed, so
+//! `Release::that_changed(paths)` lists the releases that are worth testing for those files.
 //!
 //! In `release.mixed_workspace()`, stacks `a` and `b` both manage a bucket, a Pub/Sub topic and a
 //! log group, and their state was cached by that release. The original state files are `a.state`
@@ -93,7 +96,7 @@ fn json_output_still_has_every_released_field() {
 }
 
 #[test]
-fn state_cached_by_the_first_release_still_reveals_aws_duplicates() {
+fn duplicates_are_still_found_in_state_cached_by_earlier_releases() {
     // The first release cached neither the topic's ID nor `skip_destroy`.
     let workspace = FIRST_RELEASE.mixed_workspace();
     assert_eq!(
@@ -105,6 +108,7 @@ fn state_cached_by_the_first_release_still_reveals_aws_duplicates() {
         ]
     );
     let export = json(&run(workspace.root(), &["export", "--format", "json"]));
+    // `older-inventory` means that the topic's ID is missing from the cached state.
     let topic = &export["stacks"][0]["resources"][2];
     assert_eq!(topic["no_identity"]["reason"], "older-inventory", "{topic}");
 
@@ -127,8 +131,9 @@ fn state_cached_by_the_first_release_still_reveals_aws_duplicates() {
     }
 }
 
-/// Puts the `shop` and `platform` repositories into one workspace, and replaces their state files
-/// with the state that `release` cached. Every stack in `shop` breaks one in `platform`.
+/// Creates a workspace with two sample repositories, `shop` and `platform`, in which every stack in
+/// `shop` breaks one in `platform`. Their state files are replaced with the state that `release`
+/// cached, which is recorded under `organization`.
 fn breaking_changes_cached_by(release: Release) -> Example {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
@@ -166,7 +171,7 @@ fn released_baselines_still_suppress_every_breaking_change() {
 }
 
 #[test]
-fn incomplete_state_cached_by_an_old_release_is_flagged_for_refresh() {
+fn refresh_is_recommended_for_state_that_an_old_release_cached_with_less_data() {
     // A *fact* is a kind of data in cached state, such as outputs. Each case is a release, and the
     // number of facts that were added after it.
     for (release, missing_facts) in [(FIRST_RELEASE, 13), (Release("344ec98"), 11)] {
@@ -299,7 +304,7 @@ fn gitlab_fingerprints_match_those_of_earlier_releases() {
 }
 
 #[test]
-fn module_downloaded_by_a_release_is_still_read() {
+fn remote_module_cached_by_an_earlier_release_is_still_read() {
     for release in Release::that_changed(&["modules"]) {
         let workspace = Example::empty();
         write_files(workspace.root(), include_str!("../../released/modules.txt"));
@@ -310,7 +315,8 @@ fn module_downloaded_by_a_release_is_still_read() {
 }
 
 /// Returns the workspace in `moves.txt`, where four resources were cut from one stack and pasted
-/// into another, with the state that `release` cached.
+/// into another, with the state that `release` cached. `check` reports that as `unfinished-move`,
+/// and the `finish-move` command prints a diff that completes it.
 fn pasted_blocks(release: Release) -> Example {
     let workspace = Example::empty();
     write_files(workspace.root(), include_str!("../../released/moves.txt"));

@@ -9,7 +9,7 @@ use super::{json, run};
 const READER: &str = "data.terraform_remote_state.account";
 
 #[test]
-fn export_distinguishes_remote_state_dependencies_from_inferred_ones() {
+fn export_lists_a_terraform_remote_state_block_as_a_dependency_on_the_whole_stack() {
     let example = Example::with_remote_state();
     let export = json(&run(example.root(), &["export", "--format", "json"]));
     let dependencies = export["dependencies"].as_array().unwrap().iter();

@@ -2,10 +2,10 @@
 //! repository, or copies that Git ignores.
 //!
 //! `two_repositories()` creates a parent directory with the repositories `platform` and `shop`.
-//! Stack `platform/events` manages the SNS topic `events` (the block `TOPIC`), and `shop/orders`
-//! looks it up (`READER`). `add_stack(parent, directory, state_key, main_tf)` adds another stack.
-//! Each stack has a `setup.tf` with an S3 backend and a provider for account 111122223333, and no
-//! state.
+//! Stack `platform/events` contains `TOPIC`, which is `resource "aws_sns_topic" "events" { name =
+//! "events" }`. Stack `shop/orders` contains `READER`, a data source that looks up that topic.
+//! `add_stack(parent, directory, state_key, main_tf)` adds another stack. Each stack has a
+//! `setup.tf` with an S3 backend and a provider for account 111122223333, and no state.
 //!
 //! `with_second_checkouts()` adds two more checkouts of `platform`: the clone `platform-clone` and
 //! the worktree `fix`.
@@ -69,7 +69,7 @@ fn import_bucket(parent: &Example, directory: &str, stack: &str, name: &str) {
 }
 
 #[test]
-fn cached_state_is_read_from_each_repository_and_from_their_parent() {
+fn check_in_a_parent_directory_uses_the_state_cached_in_each_repository() {
     let parent = two_repositories();
     // Make the root of `shop` a stack too, and import state from three different directories.
     add_stack(&parent, "shop", "root", "");
@@ -81,6 +81,7 @@ fn cached_state_is_read_from_each_repository_and_from_their_parent() {
         ["platform/events", "shop", "shop/orders"]
     );
     let report = json(&run(parent.root(), &["check", "--format=json"]));
+    // All three caches are read, and the bucket `logs` is found in both repositories.
     assert_eq!(report["summary"]["stacks_without_state"], 0);
     let ids = list(&parent, ".", "export", "duplicates", |it| {
         it["cloud_identity_id"].to_string()
@@ -146,6 +147,8 @@ fn root_settings_apply_unless_a_nested_gantrycd_hcl_overrides_them() {
         provider "aws" { region = "eu-west-1" }
         variable "name" {}
     "#};
+    // `shop/orders` now declares a topic with `name = var.name`. Its backend, its account and that
+    // variable all have to come from the settings.
     parent.write("shop/orders/setup.tf", setup);
     parent.write(
         "shop/orders/main.tf",
@@ -205,15 +208,15 @@ fn root_settings_apply_unless_a_nested_gantrycd_hcl_overrides_them() {
 }
 
 #[test]
-fn account_ids_match_across_repositories_but_scope_labels_do_not() {
+fn account_alias_such_as_prod_does_not_match_across_repositories_but_an_account_id_does() {
     let parent = two_repositories();
     parent.write("shop/orders/main.tf", TOPIC);
     // Comment out `allowed_account_ids`, so that only `scopes` says which account is used.
     for file in ["platform/events/setup.tf", "shop/orders/setup.tf"] {
         parent.write(file, parent.read(file).replace("allowed_", "# allowed_"));
     }
-    // A label such as `prod` may mean a different account in each repository, so only the real ID
-    // makes the topics a duplicate.
+    // `scopes` accepts an account ID or an alias. An alias such as `prod` may mean a different
+    // account in each repository, so only the real ID makes the topics a duplicate.
     for (scope, code) in [("prod", 0), ("111122223333", 1)] {
         for file in ["platform/gantrycd.hcl", "shop/gantrycd.hcl"] {
             parent.write(file, format!("scopes = {{ aws = {scope:?} }}\n"));
@@ -235,6 +238,7 @@ fn since_option_compares_each_repository_with_its_own_revision() {
     // Delete the topic that `shop/orders` looks up.
     parent.write("platform/events/main.tf", "");
     let found = findings(&parent, "check --since=HEAD");
+    // With `main.tf` empty, the finding is placed in the stack's other file.
     assert_eq!(found, ["warning breaks-reader platform/events/setup.tf"]);
     // An unknown revision is reported with the name of the repository.
     let unknown = run(parent.root(), &["check", "--since=unknown"]);
@@ -281,9 +285,10 @@ fn settings_in_one_repository_cannot_turn_off_aws_checks_in_another() {
 }
 
 #[test]
-fn variable_files_inside_one_stack_do_not_affect_other_stacks() {
-    // By default, the topic in `named` duplicates the one in `events`, which is two findings. A
-    // top-level `env` folder might override that default, but one inside `events` can't.
+fn tfvars_file_inside_one_stack_is_not_assumed_to_override_defaults_in_another() {
+    // Stack `named` has a topic with `name = var.name`, whose default duplicates the topic in stack
+    // `events`. That is two findings. A `.tfvars` file in a top-level `env` folder might override
+    // the default, so nothing is reported, but a file inside `events` can't.
     for (folder, count) in [("events/env", 2), ("env", 0)] {
         let parent = two_repositories();
         let named = format!(
@@ -325,9 +330,10 @@ fn a_worktree_is_analyzed_if_it_is_the_only_checkout() {
 }
 
 #[test]
-fn a_clone_with_a_differently_named_origin_is_not_skipped_as_a_second_checkout() {
+fn a_clone_is_skipped_as_a_second_checkout_only_if_its_origin_has_the_same_repository_name() {
     let parent = two_repositories();
     git::run(parent.root(), "clone platform search");
+    // Rename the clone's topic to `queries`, so that its configuration differs from the original.
     parent.write("search/events/main.tf", TOPIC.replace("events", "queries"));
     // A clone that is still called `platform` is skipped. Under another name it is analyzed, and
     // its copied backend causes a `shared-state` finding in both stacks.
@@ -409,6 +415,7 @@ fn gitignore_only_hides_untracked_stacks_inside_a_repository() {
     // it.
     add_stack(&parent, "platform/env/prod", "events", "");
     assert_eq!(stacks(&parent, "platform"), ["events"]);
+    // It is analyzed once it is tracked, or once there is no repository.
     git::run(&parent.path("platform"), "add --force env");
     assert_eq!(stacks(&parent, "platform"), ["env/prod", "events"]);
     fs::remove_dir_all(parent.path("platform/.git")).unwrap();
@@ -416,10 +423,11 @@ fn gitignore_only_hides_untracked_stacks_inside_a_repository() {
 }
 
 #[test]
-fn git_ignored_stack_with_a_partial_backend_is_not_mistaken_for_a_copy() {
+fn git_ignored_stack_without_a_backend_key_is_analyzed_unless_its_path_looks_like_a_backup() {
     let parent = two_repositories();
     parent.write("platform/.gitignore", ".history\nbuild\n");
-    // Without a `key`, all four backends look alike.
+    // Comment out the backend's `key`, so that all four backends look alike and can't reveal which
+    // directories are copies.
     let setup = parent
         .read("platform/events/setup.tf")
         .replace("key =", "# key =");

@@ -29,7 +29,7 @@ fn symlinked_state_belongs_to_the_stack_that_contains_the_link() {
     let outside = Example::empty();
     outside.write("states/blue/terraform.tfstate", state("b"));
     outside.write("shown", shown_state());
-    // Each case is the link, its target, and the stack that receives the state. `b@blue` is the
+    // Each case is the symlink, its target, and the stack that receives the state. `b@blue` is the
     // Terraform workspace `blue` in directory `b`.
     for (path, target, stack) in [
         ("b/terraform.tfstate", "states/blue/terraform.tfstate", "b"),
@@ -39,6 +39,7 @@ fn symlinked_state_belongs_to_the_stack_that_contains_the_link() {
     ] {
         for is_target_in_workspace in [false, true] {
             let workspace = two_stacks();
+            // The target is either outside the workspace, or in its directory `kept`.
             let mut directory = outside.root().to_owned();
             if is_target_in_workspace {
                 workspace.write("kept/shown", shown_state());
@@ -84,7 +85,7 @@ fn stacks_symlinked_to_one_state_file_are_reported_as_sharing_state() {
 }
 
 #[test]
-fn remote_state_path_may_name_the_symlink_or_its_target() {
+fn terraform_remote_state_resolves_a_symlinked_state_file_by_either_path() {
     let workspace = two_stacks();
     workspace.write("states/b.tfstate", state("b"));
     link(&workspace, "b/terraform.tfstate", "../states/b.tfstate");
@@ -105,7 +106,7 @@ fn remote_state_path_may_name_the_symlink_or_its_target() {
 }
 
 #[test]
-fn symlinked_cached_and_external_state_is_read() {
+fn symlinks_are_followed_to_external_state_files_and_to_the_state_cache() {
     let outside = Example::empty();
     outside.write("real/b.tfstate", state("b"));
     link(&outside, "linked/b.tfstate", "../real/b.tfstate");
@@ -124,6 +125,7 @@ fn symlinked_cached_and_external_state_is_read() {
 
     let workspace = two_stacks();
     // Cached state, which `refresh` saves in `.gantrycd/state`, may be in a symlinked directory.
+    // The stack is named after the file's path there, `team/c`.
     outside.write("inventories/c.json", r#"{"version": 1, "resources": []}"#);
     link(
         &workspace,

@@ -1,8 +1,9 @@
-//! Tests for files other than state, such as settings, baselines and caches, that are damaged or
-//! saved with Windows encodings and line endings. A baseline lists known findings to suppress.
+//! Tests that settings, configuration, baselines and caches are handled correctly when they are
+//! damaged or saved with Windows encodings and line endings. A baseline lists known findings to
+//! suppress. One more test covers a standard error that can't be written to.
 //!
 //! In `two_stacks()`, stack `a` manages a bucket. `state("b")` contains the same bucket, so once
-//! stack `b` has that state, the finding codes equal `DUPLICATE`.
+//! stack `b` has that state, the finding codes from `codes()` equal `DUPLICATE`.
 
 use indoc::indoc;
 
@@ -86,7 +87,7 @@ fn a_baseline_does_not_depend_on_line_endings() {
 }
 
 #[test]
-fn an_old_baseline_for_a_crlf_file_still_suppresses_its_finding() {
+fn baseline_from_an_earlier_release_still_suppresses_a_finding_in_a_crlf_file() {
     let workspace = Example::empty();
     workspace.write("main.tf", MULTI_LINE_REALM.replace('\n', "\r\n"));
     let baseline = gantrycd_support::released::released("crlf-baseline.json");

@@ -1,9 +1,13 @@
-//! Tests for reading state files, plans and cached state that are damaged or were saved in unusual
-//! ways. `saved_forms` returns a text in other encodings, and surrounded by log lines.
+//! Tests how `check` and `import-state` read state files, plans and cached state that are damaged
+//! or were saved in unusual ways, and how they tell which files are state and which stack they
+//! belong to.
 //!
 //! In `two_stacks()`, stack `a` manages a bucket and `b` has no state yet. `state(lineage)` and
 //! `shown_state()` contain that bucket, as a state file and as `show -json` output. So if the
-//! finding codes equal `DUPLICATE`, the state that a test gave to `b` was read.
+//! finding codes from `codes()` equal `DUPLICATE`, the state that a test gave to `b` was read.
+//!
+//! `saved_forms(text)` returns labeled variants of a file: in other encodings, such as PowerShell's
+//! UTF-16, and surrounded by log lines.
 
 use std::fs::File;
 
@@ -92,6 +96,7 @@ fn damaged_state_is_reported_with_its_path_and_the_reason() {
             format!("12:00 STDOUT tofu: {shown}").into(),
             "a state file must start with",
         ),
+        // The `format_version` is from the future.
         (
             "b/state.json",
             shown.replace("1.0", "9.0").into(),
@@ -178,7 +183,7 @@ fn unrelated_json_files_are_not_mistaken_for_state() {
 }
 
 #[test]
-fn malformed_resources_in_state_do_not_prevent_comparing_the_others() {
+fn duplicates_are_still_found_in_state_that_has_some_malformed_resources() {
     // Appends two malformed `entries` to the list of resources at a JSON pointer. This is done for
     // each format: a state file, `show -json` output, and our own cached state.
     let with_malformed = |text: &str, pointer: &str, entries: [Value; 2]| {
@@ -236,6 +241,7 @@ fn an_ephemeral_resource_in_state_is_not_reported_as_malformed() {
         ("b/state.json", shown_state()),
         ("b/terraform.tfstate", state("b")),
     ] {
+        // Change the bucket's `mode`, so that it is no longer a managed resource, or a duplicate.
         workspace.write(file, text.replace("managed", "ephemeral"));
         assert!(codes(&workspace).is_empty(), "{file}");
     }
@@ -275,6 +281,7 @@ fn macos_appledouble_files_are_skipped() {
         workspace.write(file, b"\0\x05\x16\x07\0\x02\0\0Mac OS X \xff{");
     }
     assert!(codes(&workspace).is_empty());
+    // `b@prod` comes from the real `prod.tfbackend`. No `._` file adds a stack.
     assert_eq!(stack_names(&workspace), ["a", "b@prod"]);
     let warnings = run(workspace.root(), &["check"]).err;
     assert!(!warnings.contains("._"), "{warnings}");
@@ -303,6 +310,7 @@ fn import_state_accepts_a_relative_path_as_the_stack() {
             "{imported:?}"
         );
     }
+    // A path that isn't a stack is rejected.
     let refused = run(two_stacks().root(), &["import-state", "./nowhere/", "-"]);
     assert!(
         refused

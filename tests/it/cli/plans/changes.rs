@@ -1,8 +1,11 @@
-//! Tests what `check --plan` reports for each kind of planned change, using small synthetic plans
-//! for stack `live/b` in the format of `terraform show -json`.
+//! Tests what `check --plan` reports for each kind of planned change. Most tests build a small plan
+//! for stack `live/b`, in the format of `terraform show -json`, that changes an object which stack
+//! `live/a` manages.
 //!
-//! `harms` runs the check, and returns what its findings say the apply would do to stack `live/a`,
-//! such as `destroys` or `overwrites`. An empty string means that the plan is harmless.
+//! `harms` runs the check, and returns the `harm` field of its findings, which says what the apply
+//! would do: `destroys`, `renames`, `overwrites` or `takes-over` the object, `breaks` something
+//! that reads it, or `fails` because the name is taken. An empty string means that the plan is
+//! harmless.
 
 use gantrycd_support::example::Example;
 use indoc::{formatdoc, indoc};
@@ -82,10 +85,12 @@ fn objects_of_all_clouds() -> [Value; 3] {
 }
 
 #[test]
-fn each_plan_action_on_a_shared_object_is_reported_with_its_impact() {
+fn plan_action_determines_whether_a_duplicate_is_reported_as_destroyed_or_overwritten() {
     for shared in objects_of_all_clouds() {
         let new = json!({ "name": "new" });
         for (change, expected) in [
+            // A deletion destroys the object, and so does a replacement in either order, even one
+            // that imports the object first.
             (json!({ "actions": ["delete"] }), "destroys"),
             (
                 json!({ "actions": ["delete", "create"], "after": new }),
@@ -172,7 +177,7 @@ fn an_ignore_comment_hides_a_duplicate_unless_the_plan_deletes_the_object() {
 }
 
 #[test]
-fn a_created_object_conflicts_only_in_the_same_account_and_realm() {
+fn planned_iam_user_with_a_taken_name_conflicts_only_in_the_same_account_and_realm() {
     let allowed = "allowed_account_ids = [var.account]";
     let realm = formatdoc! {r#"
         {allowed}
@@ -188,7 +193,7 @@ fn a_created_object_conflicts_only_in_the_same_account_and_realm() {
         (allowed, "444455556666", "", true),
         // A different realm tag declares that this is a separate object.
         (&realm, "111122223333", "", true),
-        // This endpoint is still AWS, whereas the next one may be an emulator.
+        // A custom endpoint on `amazonaws.com` is still AWS.
         (
             &formatdoc! {r#"
                 {allowed}
@@ -199,6 +204,7 @@ fn a_created_object_conflicts_only_in_the_same_account_and_realm() {
             "fails",
             true,
         ),
+        // Any other endpoint may be an emulator.
         (
             &formatdoc! {r#"
                 {allowed}
@@ -232,8 +238,9 @@ fn a_created_object_conflicts_only_in_the_same_account_and_realm() {
     }
 }
 
-/// Creates a plan that adds the user inside `module.m`, using the provider configuration
-/// `provider_key`. The module's existing role reveals the account of `aws`, but not of `aws.other`.
+/// Creates a plan for `live/b` that adds the user inside `module.m`, although `live/a` already has
+/// a user with that name. `provider_key` is the provider configuration that creates it. The
+/// module's existing role reveals the account of `aws`, but not of `aws.other`.
 fn creation_in_module(source: &str, provider_key: &str) -> Example {
     let example = workspace(&user(), creation());
     let providers = indoc! {r#"
@@ -261,7 +268,7 @@ fn creation_in_module(source: &str, provider_key: &str) -> Example {
 }
 
 #[test]
-fn a_planned_conflict_in_an_uninstalled_module_is_reported_on_the_module_call() {
+fn name_conflict_in_a_module_that_is_not_downloaded_is_reported_on_the_module_call() {
     let found = findings(&creation_in_module("shop/users/aws", "aws"));
     // The module call is on zero-based line 2, below the two provider blocks.
     let at_call = found
@@ -282,6 +289,7 @@ fn a_planned_conflict_in_an_uninstalled_module_is_reported_on_the_module_call() 
 #[test]
 fn a_conflict_in_a_module_outside_the_checked_path_fails_the_check() {
     let example = creation_in_module("../../users", "aws");
+    // The module declares the same `aws_iam_user.x` block as `live/a`.
     example.write("users/main.tf", example.read("live/a/main.tf"));
     assert_eq!(run_with_plan(&example, "check live/b").code, Some(1));
 }
@@ -373,6 +381,7 @@ fn replacing_an_object_breaks_a_data_source_unless_the_name_stays_the_same() {
     for (name, argument, expected) in [
         (Some("web"), "name", ""),
         (Some("new"), "name", "breaks"),
+        // These two differ in severity, which the last assertion checks.
         (None, "name", "breaks"),
         (None, "name_prefix", "breaks"),
     ] {
@@ -400,7 +409,7 @@ fn replacing_an_object_breaks_a_data_source_unless_the_name_stays_the_same() {
 }
 
 #[test]
-fn shared_backend_is_reported_as_destructive_from_a_plan_alone() {
+fn plan_that_deletes_from_a_backend_shared_by_two_stacks_is_reported_without_state() {
     let example = workspace(&user(), json!({ "actions": ["delete"] }));
     let backend = indoc! {r#"
         terraform {
@@ -444,8 +453,11 @@ fn a_renamed_stack_does_not_conflict_with_its_own_old_cached_state() {
     // either the backend key or all objects match. Each case is the new backend's key, the objects
     // in the old cached state, and the exit code. The plan only has the user.
     for (key, cached, exit_code) in [
+        // The key matches.
         (r#"key = "a""#, vec![&user, &bucket], 0),
+        // There is no key, but the objects match.
         ("", vec![&user], 0),
+        // Neither matches, so the user is a duplicate.
         (r#"key = "b""#, vec![&user, &bucket], 1),
     ] {
         let example = workspace(&user, json!({ "actions": ["no-op"] }));

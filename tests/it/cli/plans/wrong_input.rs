@@ -2,8 +2,9 @@
 //! silently.
 //!
 //! `case(name)` copies a workspace from `tests/data/cases/plans`, and `run_with_plan` passes its
-//! `plan.json` as the plan for stack `live/b`. The case `forget` has a valid plan that passes the
-//! check, whose action is `["forget"]`.
+//! `plan.json` as the plan for stack `live/b`. Most tests damage the case `forget`, whose plan is
+//! valid and passes the check. It has the action `["forget"]`, which removes a resource from state
+//! without destroying it.
 
 use super::{case, run_with_plan};
 use crate::cli::run;
@@ -73,8 +74,11 @@ fn a_plan_in_a_newer_format_is_rejected_only_if_it_is_incompatible() {
     let plan = example.read("plan.json");
     // Each case replaces part of the plan, whose `format_version` is 1.2, and expects an exit code.
     for (old, new, code) in [
+        // A new major version.
         ("\"1.2\"", "\"2.0\"", 2),
+        // An unknown action.
         (r#"["forget"]"#, r#"["shred"]"#, 2),
+        // A new minor version with an extra field is compatible.
         ("\"1.2\"", r#""1.9","new":[{}]"#, 0),
     ] {
         example.write("plan.json", plan.replace(old, new));
