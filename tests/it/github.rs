@@ -72,6 +72,7 @@ impl Sandbox {
         repository.variables = variables("AWS_REGION=eu-central-1");
         let production = repository.environment("production");
         production.wait_timer = 10;
+        // These are two of the reviewers that the fake knows.
         production.reviewers = [ADA, PLATFORM_TEAM].into();
         production.prevent_self_review = true;
         production.prevent_bypass = true;
@@ -163,6 +164,9 @@ impl Sandbox {
     /// Runs `plan` and `apply` with these options, then asserts that a second `apply` changes
     /// nothing and that an export produces an empty plan. Returns the first `apply`.
     #[track_caller]
+    /// Applies the settings file with these options, and asserts that GitHub then matches it: a
+    /// second `apply` changes nothing, and an export produces an empty plan. Returns the first
+    /// `apply`.
     fn converge(&self, options: &str) -> Run {
         let plan = self.succeed(format!("plan {options}").trim());
         let apply = self.succeed(format!("apply --yes {options}").trim());

@@ -229,7 +229,7 @@ fn is_detected(reference: &Reference) -> bool {
 }
 
 #[test]
-fn nearly_all_kinds_of_real_references_are_detected_across_stacks() {
+fn nearly_all_references_in_real_state_files_are_detected_when_split_across_two_stacks() {
     let tests = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests");
     let mut kinds = BTreeMap::new();
     for folder in ["example", "data/cases/real", "data/cases/incidents"] {

@@ -122,6 +122,7 @@ fn check_and_status_report_undownloaded_modules_and_unread_stack_files() {
     );
     let summary = &json(&run(workspace.root(), &["check", "--format", "json"]))["summary"];
     assert_eq!(summary["stacks"], 3);
+    // The next apply of `prod/vpc` can't be predicted without its module.
     assert_eq!(summary["units_not_predicted"], 1);
     assert_eq!(summary["unread_stack_files"], 1);
     let status = run(workspace.root(), &["status"]).out;
@@ -138,6 +139,8 @@ fn check_and_status_report_undownloaded_modules_and_unread_stack_files() {
 fn dependencies_block_appears_in_the_export_and_the_graph() {
     let workspace = workspace();
     let export = json(&run(workspace.root(), &["export", "--format", "json"]));
+    // `declared` is the kind of dependency that a `dependencies` block creates, and `reader` is the
+    // downstream unit.
     let dependency = &export["dependencies"][0];
     assert_eq!(
         [&dependency["kind"], &dependency["reader"]["stack"]],
@@ -199,8 +202,8 @@ fn graph_says_why_a_dependency_is_unresolved() {
     "#};
     workspace.write("prod/q/terragrunt.hcl", text);
     let graph = json(&run(workspace.root(), &["graph", "--format", "json"]));
-    // `found` resolves and `off` is disabled, so only the other three are listed, by line and
-    // reason.
+    // `readers_without_owner` lists the dependencies that match no unit. `found` resolves and `off`
+    // is disabled, which leaves three.
     let readers = graph["readers_without_owner"].as_array().unwrap();
     let unresolved = readers.iter().map(|it| {
         let line = it["source"]["range"]["start"]["line"].as_u64().unwrap();

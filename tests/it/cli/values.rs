@@ -28,7 +28,7 @@ const FILES: &str = indoc! {r#"
 "#};
 
 #[test]
-fn explain_prints_a_value_and_its_source() {
+fn explain_prints_the_value_of_a_local_or_variable_and_where_it_was_set() {
     let workspace = Example::empty();
     write_files(workspace.root(), FILES);
     let explain =

@@ -1,5 +1,6 @@
 //! Tests that a plan or state that doesn't belong to a stack, or is out of date, isn't used as
-//! evidence about that stack.
+//! evidence about that stack. To notice a changed backend, cached state records where it came from,
+//! so one test checks that this record contains no secrets.
 //!
 //! `check` exits with 1 if it finds a problem. With `--require-states`, it exits with 2 if a stack
 //! has neither a usable state nor a usable plan. Every test starts from [`TwoStacks`].
@@ -30,9 +31,11 @@ fn backend(key: &str) -> String {
     "#}
 }
 
-/// Builds an AWS resource called `name`, in the format of `terraform show -json`.
+/// Builds the AWS resource at `address`, whose cloud object is called `name`, in the format of
+/// `terraform show -json`.
 fn resource(address: &str, name: &str) -> Value {
     let parts = Vec::from_iter(address.rsplit('.'));
+    // The type names the service, as in `aws_sns_topic`.
     let service = parts[1].split('_').nth(1).unwrap();
     json!({
         "address": address, "type": parts[1], "name": parts[0],
@@ -91,7 +94,7 @@ impl TwoStacks {
         stacks
     }
 
-    /// Writes a stack's configuration, with `key` as its S3 backend key.
+    /// Writes a stack's `main.tf`, with these blocks and with `key` as its S3 backend key.
     fn configure(&self, stack: &str, key: &str, blocks: &[&str]) {
         let text = backend(key) + &blocks.concat();
         self.files.write(&format!("{stack}/main.tf"), text);
@@ -160,6 +163,7 @@ fn a_plan_that_does_not_match_the_stack_cannot_hide_a_predicted_error() {
 #[test]
 fn plan_is_refused_if_it_predates_the_code_or_the_cached_state() {
     let stacks = TwoStacks::new();
+    // Besides its topic, stack `a` may have a queue named `own`.
     let objects = [resource("aws_sqs_queue.q", "own"), topic()];
     let plan_with_both = |year| plan(&["aws_sqs_queue.q", "aws_sns_topic.t"], &objects, year);
     let plan_with_queue = |year| plan(&["aws_sqs_queue.q"], &objects[..1], year);
@@ -171,7 +175,8 @@ fn plan_is_refused_if_it_predates_the_code_or_the_cached_state() {
         stacks.files.write("plan", plan.to_string());
         stacks.expect("check --plan a=plan --require-states", code, text);
     };
-    // The queue isn't in the cached state, so an apply must have added it since.
+    // An old plan is accepted if it matches the code and has every object in the cached state. An
+    // extra object, here the queue, doesn't count against it.
     check(&[TOPIC, &own_queue], plan_with_both(OLDER), 0, "");
     // The plan was made before the queue was added to the code.
     check(
@@ -209,6 +214,7 @@ fn a_plan_from_before_the_deletion_of_an_output_is_refused() {
     let mut plan = plan(&["aws_sns_topic.t"], &[topic()], NEWER);
     plan["configuration"]["root_module"]["outputs"] = json!({ "arn": {} });
     stacks.files.write("plan", plan.to_string());
+    // The plan is refused until the output is back in the code.
     let command = "check --plan a=plan --require-states";
     stacks.expect(command, 2, "which still had `output.arn`");
     stacks.configure("a", "a", &[TOPIC, "output \"arn\" { value = 1 }\n"]);
@@ -237,7 +243,7 @@ fn cached_state_does_not_hide_a_changed_backend_key() {
     );
     stacks.expect("status", 0, "is from s3:b/b: run `gantrycd-ls refresh b`");
 
-    // An unrelated argument, an unknown key or a missing backend doesn't prove that the state
+    // Adding `encrypt`, omitting the key or omitting the whole backend doesn't prove that the state
     // moved.
     for text in [
         backend("b").replace("bucket", "encrypt = true\nbucket"),
@@ -247,7 +253,7 @@ fn cached_state_does_not_hide_a_changed_backend_key() {
         stacks.files.write("b/main.tf", text + TOPIC_LOOKUP + QUEUE);
         stacks.expect(CHECK_REQUIRING_STATES, 0, "");
     }
-    // Another endpoint or backend type does.
+    // Adding an `endpoint` or switching to another type of backend does prove it.
     for text in [
         backend("b").replace("bucket", "endpoint = \"https://other.test\"\nbucket"),
         indoc! {r#"
@@ -267,9 +273,10 @@ fn cached_state_does_not_hide_a_changed_backend_key() {
 }
 
 #[test]
-fn cached_state_without_a_recorded_backend_is_accepted() {
+fn cached_state_that_does_not_record_its_backend_is_still_accepted_after_the_backend_key_changes() {
     let stacks = TwoStacks::new();
-    // `take` removes the record of the backend. Its digest is stored on disk, so it must be stable.
+    // `take` removes the `backend` field from the cached state. Its digest is also asserted,
+    // because existing caches rely on it staying the same.
     stacks.edit_cached_state("b", |cached| {
         assert_eq!(
             cached["backend"].take(),
@@ -304,8 +311,8 @@ fn a_token_in_a_backend_url_is_never_written_to_disk() {
     };
     configure("env=1&private_token=hidden-heron");
     stacks.import("a", &state_with(&[topic()]));
-    // The analysis cache skips files until they are a few seconds old, so repeat the check until
-    // the queue's ARN shows up in it.
+    // The token could also leak into the analysis cache in `XDG_CACHE_HOME`. That cache skips files
+    // until they are a few seconds old, so repeat the check until the queue's ARN shows up in it.
     gantrycd_support::tools::wait_until("the stacks are cached", || {
         let mut check = binary(stacks.files.root(), &["check"]);
         check.env_remove("GANTRYCD_LS_NO_CACHE");
@@ -333,7 +340,7 @@ fn read_all(directory: &std::path::Path) -> String {
 }
 
 #[test]
-fn importing_state_that_lacks_most_known_objects_requires_force() {
+fn import_state_requires_force_if_the_new_state_lacks_most_objects_of_the_cached_one() {
     let stacks = TwoStacks::new();
     let before = stacks.files.read(".gantrycd/state/b.json");
     // Both an empty state and one from another environment lack the queue `jobs`.
@@ -439,7 +446,7 @@ fn cached_state_of_a_deleted_stack_is_reported_and_removed_by_refresh_force() {
 }
 
 #[test]
-fn refresh_is_suggested_after_a_move_if_the_source_has_the_older_cached_state() {
+fn refresh_is_suggested_if_the_stack_that_a_resource_moved_from_has_the_older_cached_state() {
     let stacks = TwoStacks::new();
     // The topic has moved from `a` to `b`, and is in both cached states. If the state of `a` is the
     // older one, that stack may have forgotten the topic since.
@@ -456,7 +463,7 @@ fn refresh_is_suggested_after_a_move_if_the_source_has_the_older_cached_state() 
 }
 
 #[test]
-fn max_age_does_not_apply_to_local_state() {
+fn max_age_days_setting_does_not_expire_a_local_state_file() {
     let stacks = TwoStacks::new();
     stacks.files.write(
         "gantrycd.hcl",

@@ -2,10 +2,13 @@
 //! derive them from the same comparison with the base revision. In the editor, that comparison runs
 //! as a background job. It is *pending* while `Hold::Job` pauses it.
 //!
-//! `TOPIC` and `BUCKET` declare the topic `sales` and the bucket `shop-logs`, and `TOPIC_LOOKUP`
-//! reads the topic. `bucket` and `topic` return their state attributes. Each stack's backend key is
-//! its name, and is set in its `setup.tf`. `problems` lists a file's diagnostics as `LINE SEVERITY
-//! CODE`.
+//! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
+//! an S3 backend whose key is the stack's name. `TOPIC` and `BUCKET` declare the topic `sales` and
+//! the bucket `shop-logs`, and `TOPIC_LOOKUP` reads the topic. `bucket(NAME)` and `topic(NAME)`
+//! return the state attributes of the bucket `shop-NAME` and the topic `NAME`.
+//!
+//! The editor's `problems` lists a file's diagnostics as `LINE SEVERITY CODE`, and `new_findings`
+//! lists the findings of `check --since=HEAD` as `SEVERITY CODE STACK`.
 
 use gantrycd_support::test_editor::Hold;
 use indoc::{formatdoc, indoc};
@@ -66,7 +69,7 @@ fn ignore_comment_is_not_offered_for_an_unfinished_move_and_does_not_suppress_it
 }
 
 #[test]
-fn consumer_of_a_moved_object_is_grouped_with_the_move_and_shares_its_help() {
+fn unfinished_move_and_the_consumer_it_breaks_are_one_problem_with_the_same_help_text() {
     let repository = Repository::new(&[("a", BUCKET), ("b", ""), ("c", BUCKET_LOOKUP)]);
     apply_bucket(&repository);
     repository.import_state("c", &[("data.aws_s3_bucket.logs", bucket("logs"))]);
@@ -91,13 +94,14 @@ fn consumer_of_a_moved_object_is_grouped_with_the_move_and_shares_its_help() {
 }
 
 #[test]
-fn backend_key_of_another_stack_suggests_restoring_the_old_key() {
+fn switching_to_another_stacks_backend_key_suggests_restoring_the_old_key() {
     for has_states in [false, true] {
         let repository = Repository::new(&[("a", BUCKET), ("b", TOPIC), ("c", &remote_state("b"))]);
         if has_states {
             apply_bucket(&repository);
             repository.import_state("b", &[("aws_sns_topic.sales", topic("sales"))]);
         }
+        // Change the backend key of stack `b` to that of `a`. Stack `c` still reads the old key.
         repository.edit("b/setup.tf", "\"b\"", "\"a\"");
         let shown = TestEditor::start(repository.root()).all_problems().concat();
         for text in [shown, repository.run("check --since=HEAD").out] {
@@ -130,7 +134,7 @@ fn deleting_one_copy_of_an_existing_duplicate_is_not_an_unfinished_move() {
 }
 
 #[test]
-fn consumer_without_state_does_not_downgrade_the_error_for_one_with_state() {
+fn deleting_a_used_topic_stays_an_error_when_a_second_consumer_has_no_state() {
     // Stack `a` owns the topic and `b` reads it, and both have state. `c` reads it without state.
     let repository = with_applied_reader(TOPIC);
     repository.add_stack("c", TOPIC_LOOKUP);
@@ -144,15 +148,16 @@ fn consumer_without_state_does_not_downgrade_the_error_for_one_with_state() {
 }
 
 #[test]
-fn existing_duplicate_stays_an_error_in_a_stack_with_assumed_state() {
+fn existing_duplicate_stays_an_error_while_a_stack_without_state_is_edited() {
     let repository = Repository::new(&[
         ("a", &[BUCKET, TOPIC].concat()),
         ("b", &[BUCKET, TOPIC_LOOKUP].concat()),
         ("c", BUCKET),
     ]);
     let mut editor = TestEditor::start(repository.root());
-    // Deleting the topic is checked against the state that the base is assumed to have produced.
-    // Findings that rely on that are only warnings, but the duplicate bucket doesn't.
+    // Delete the topic. Without state, the server has to assume that the base revision is deployed,
+    // and findings that rely on this are only warnings. The duplicate bucket doesn't rely on it, so
+    // it stays an error.
     editor.open_with("a/main.tf", BUCKET);
     for file in ["a/main.tf", "b/main.tf", "c/main.tf"] {
         assert_eq!(
@@ -164,7 +169,7 @@ fn existing_duplicate_stays_an_error_in_a_stack_with_assumed_state() {
 }
 
 #[test]
-fn each_repository_in_a_multi_root_workspace_names_its_own_base() {
+fn diagnostics_in_a_multi_root_workspace_name_the_base_revision_of_their_own_repository() {
     // The base of `other` is `origin/main`. `own` has no remote, so its base is `HEAD`.
     let other = branch_behind_main(&[("x", "")], |it| it.write("x/main.tf", "locals {}\n"));
     let own = Repository::new(&[
@@ -203,7 +208,7 @@ fn each_repository_in_a_multi_root_workspace_names_its_own_base() {
 }
 
 #[test]
-fn pending_comparison_keeps_earlier_diagnostics_but_offers_no_fix() {
+fn editor_keeps_diagnostics_but_offers_no_fix_while_comparing_with_the_base_revision() {
     let repository = Repository::new(&[("a", BUCKET), ("b", "")]);
     apply_bucket(&repository);
     move_bucket(&repository);
@@ -241,7 +246,7 @@ fn pending_comparison_keeps_earlier_diagnostics_but_offers_no_fix() {
 }
 
 #[test]
-fn module_edit_applied_in_one_stack_still_shows_data_loss_for_the_other() {
+fn bucket_rename_in_a_shared_module_still_reports_data_loss_after_one_of_two_stacks_applies_it() {
     let call = |name| {
         formatdoc! {r#"
             module "m" {{
@@ -255,6 +260,8 @@ fn module_edit_applied_in_one_stack_still_shows_data_loss_for_the_other() {
         ("b", &call("mail")),
         ("c", BUCKET_LOOKUP),
     ]);
+    // The module creates the bucket `shop-${var.n}`, and the edit renames it to
+    // `shop-new-${var.n}`.
     repository.write(
         "m/main.tf",
         BUCKET.replace("-logs", "-${var.n}") + "variable \"n\" {}\n",
@@ -275,7 +282,7 @@ fn module_edit_applied_in_one_stack_still_shows_data_loss_for_the_other() {
 }
 
 #[test]
-fn deleted_duplicate_shows_no_diagnostic_until_the_comparison_finishes() {
+fn editor_clears_the_diagnostic_of_a_deleted_duplicate_before_comparing_with_the_base_revision() {
     let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC)]);
     for stack in ["a", "b"] {
         repository.import_state(stack, &[("aws_sns_topic.sales", topic("sales"))]);
@@ -284,7 +291,8 @@ fn deleted_duplicate_shows_no_diagnostic_until_the_comparison_finishes() {
     let mut editor = TestEditor::start(repository.root());
     assert_eq!(editor.problems("a/main.tf").len(), 1);
     editor.hold(Hold::Job);
-    // Both states still contain the topic, but the real problem is now that `a` destroys it.
+    // Delete the topic from `a`. The duplicate's diagnostic must go at once, although both states
+    // still contain the topic. The comparison then finds that `a` destroys it.
     editor.open_with("a/main.tf", "\n");
     assert_eq!(editor.problems("a/main.tf"), NOTHING);
     editor.release(Hold::Job);

@@ -1,11 +1,12 @@
 //! Tests for moves between stacks that can only be recognized from the base revision's source,
-//! because the resource was renamed, its name has a new prefix, or its stack was deleted. Blocks
-//! move from `shop` to `orders`, which is reported as `unfinished-move` until `finish-move` has
-//! written the `import` and `removed` blocks. A *merge* is a move that also deletes the source
-//! stack.
+//! because the resource was renamed, its name has a new prefix, or its stack was deleted. In most
+//! tests, a block moves from stack `shop` to stack `orders`. That is reported as `unfinished-move`
+//! until `finish-move` has written the `import` and `removed` blocks. A *merge* is a move that also
+//! deletes the source stack.
 //!
-//! Every stack is in the AWS account `111122223333`, which is set in its `setup.tf`. Findings are
-//! listed as `SEVERITY CODE STACK`.
+//! Every stack is in the AWS account `111122223333`, which is set in its `setup.tf`. `TOPIC`
+//! declares an unrelated SNS topic. `new_findings` runs `check --since=HEAD`, and lists its
+//! findings as `SEVERITY CODE STACK`.
 
 use indoc::{formatdoc, indoc};
 
@@ -67,12 +68,14 @@ fn import_states(repository: &Repository, resources: &[(&str, Value)]) {
 }
 
 #[test]
-fn identical_block_with_a_new_resource_name_is_recognized_as_a_move() {
+fn block_moved_to_another_stack_under_a_new_resource_name_is_an_unfinished_move() {
+    // The pasted block is `aws_kms_key.orders` instead of `aws_kms_key.main`.
     let repository = cut_and_paste(KMS_KEY, &KMS_KEY.replace("main", "orders"));
     assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
     import_states(&repository, &[key_in_state("aws_kms_key.main", KEY_ID)]);
     let text = repository.run("check --since=HEAD").out;
     assert!(text.contains("finish-move --since HEAD"), "{text}");
+    // `affected --order` fails too while the move is unfinished.
     assert_eq!(
         repository.run("affected --since=HEAD --order").code,
         Some(1)
@@ -95,7 +98,8 @@ fn identical_block_with_a_new_resource_name_is_recognized_as_a_move() {
 
 #[test]
 #[ignore = "slow"]
-fn deleted_kms_key_is_not_matched_with_an_unrelated_new_key() {
+fn deleting_a_kms_key_and_adding_an_unrelated_one_to_another_stack_is_not_a_move() {
+    // This key has `logs` as both its resource name and its description.
     let other = KMS_KEY.replace("main", "logs").replace("orders", "logs");
     let empty = "resource \"aws_kms_key\" \"main\" {}\n";
     // The keys have different descriptions, or no arguments that could show them to be the same.
@@ -113,7 +117,7 @@ fn deleted_kms_key_is_not_matched_with_an_unrelated_new_key() {
 }
 
 #[test]
-fn existing_block_in_another_environment_is_not_the_destination_of_a_move() {
+fn deleting_a_block_is_not_a_move_if_the_other_stack_already_had_an_identical_one() {
     let repository = Repository::new(&[("shop", KMS_KEY), ("orders", KMS_KEY)]);
     repository.import_state("shop", &[key_in_state("aws_kms_key.main", KEY_ID)]);
     repository.write("shop/main.tf", "");
@@ -134,6 +138,7 @@ fn finish_move_refuses_a_table_whose_name_changes_in_the_new_stack() {
     );
     assert_eq!(repository.read("orders/pasted.tf"), TABLE);
 
+    // Restoring the name `shop-orders` lets the move finish.
     repository.edit("orders/pasted.tf", "${local.prefix}", "shop");
     assert_eq!(repository.run("finish-move --write").code, Some(0));
     assert_eq!(repository.run("check --since=HEAD").code, Some(0));
@@ -243,7 +248,7 @@ fn import_password_state(repository: &Repository) {
 }
 
 #[test]
-fn generic_random_password_is_a_move_only_if_the_resource_using_it_moves_too() {
+fn random_password_is_treated_as_moved_only_if_the_resource_using_it_moves_too() {
     // Any two passwords look alike, and the new one is stored in a different parameter.
     let repository = cut_and_paste(&password("old", "shop"), &password("new", "other"));
     import_password_state(&repository);
@@ -268,7 +273,7 @@ fn generic_random_password_is_a_move_only_if_the_resource_using_it_moves_too() {
 }
 
 #[test]
-fn kms_key_with_a_different_description_is_not_a_move() {
+fn kms_key_pasted_into_another_stack_is_a_move_unless_its_description_changes() {
     let repository = cut_and_paste(KMS_KEY, &KMS_KEY.replace("orders", "search"));
     import_states(&repository, &[key_in_state("aws_kms_key.main", KEY_ID)]);
     assert_eq!(repository.new_findings(), NOTHING);
@@ -278,7 +283,9 @@ fn kms_key_with_a_different_description_is_not_a_move() {
 }
 
 #[test]
-fn imported_kms_key_is_matched_with_a_deleted_one_unless_their_ids_differ() {
+fn deleting_a_kms_key_and_importing_one_in_another_stack_is_a_move_unless_their_ids_differ() {
+    // The new key has another resource name and description, so only the `import` block suggests a
+    // move.
     let key = KMS_KEY.replace("main", "new").replace("orders", "search");
     let import = formatdoc! {r#"
         import {{
@@ -288,13 +295,14 @@ fn imported_kms_key_is_matched_with_a_deleted_one_unless_their_ids_differ() {
     "#};
     let repository = cut_and_paste(KMS_KEY, &(key + &import));
     assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
+    // The state reveals that the deleted key isn't the imported one.
     let other_id = KEY_ID.replace("1234abcd", "ffffffff");
     import_states(&repository, &[key_in_state("aws_kms_key.main", &other_id)]);
     assert_eq!(repository.new_findings(), NOTHING);
 }
 
 #[test]
-fn renamed_module_call_is_recognized_as_a_move_before_the_module_is_installed() {
+fn renamed_module_call_moved_to_another_stack_is_recognized_without_downloading_the_module() {
     let call = |label: &str| {
         formatdoc! {r#"
             module "{label}" {{
@@ -304,6 +312,7 @@ fn renamed_module_call_is_recognized_as_a_move_before_the_module_is_installed() 
         "#}
     };
     let repository = cut_and_paste(&call("old"), &call("new"));
+    // The module isn't downloaded, so only the state shows that `module.old` contains a key.
     let (_, attributes) = key_in_state("", KEY_ID);
     let state = json!({ "version": 4, "serial": 1, "lineage": "shop", "resources": [{
         "module": "module.old", "mode": "managed", "type": "aws_kms_key", "name": "this",
@@ -316,12 +325,14 @@ fn renamed_module_call_is_recognized_as_a_move_before_the_module_is_installed() 
 }
 
 #[test]
-fn renamed_and_edited_kms_key_is_matched_by_its_description_or_name_tag() {
+fn move_of_a_renamed_and_edited_kms_key_is_recognized_by_its_description_or_name_tag() {
+    // This key has a `Name` tag instead of a description.
     let tagged = KMS_KEY.replace(
         r#"description         = "orders""#,
         r#"tags = merge({}, { Name = "orders" })"#,
     );
     for old in [KMS_KEY, &tagged] {
+        // The pasted block has a new resource name, and turns key rotation off.
         let repository = cut_and_paste(old, &old.replace("main", "new").replace("true", "false"));
         assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
         import_states(&repository, &[key_in_state("aws_kms_key.main", KEY_ID)]);
@@ -335,7 +346,7 @@ fn renamed_and_edited_kms_key_is_matched_by_its_description_or_name_tag() {
 }
 
 #[test]
-fn module_call_from_a_deleted_stack_is_a_move_only_with_the_same_name_and_account() {
+fn module_call_from_a_deleted_stack_is_a_move_only_with_the_same_name_input_and_aws_account() {
     let call = |name: &str| {
         formatdoc! {r#"
             module "t" {{
@@ -345,6 +356,7 @@ fn module_call_from_a_deleted_stack_is_a_move_only_with_the_same_name_and_accoun
         "#}
     };
     let repository = Repository::new(&[("shop", &call("scratch")), ("orders", TOPIC)]);
+    // The module contains a KMS key and the table `${var.name}-orders`.
     let table = TABLE.replace("local.prefix", "var.name");
     repository.write(
         "modules/t/main.tf",
@@ -352,17 +364,18 @@ fn module_call_from_a_deleted_stack_is_a_move_only_with_the_same_name_and_accoun
     );
     repository.commit();
     repository.delete_directory("shop");
+    // The pasted call first passes another name, and then the original one.
     repository.write("orders/pasted.tf", call("sales"));
     assert_eq!(repository.new_findings(), NOTHING);
     repository.write("orders/pasted.tf", call("scratch"));
     assert_eq!(repository.new_findings(), [IN_DESTINATION]);
-    // Put `orders` in another account.
+    // Put `orders` in the account `444422223333`.
     repository.edit("orders/setup.tf", "1111", "4444");
     assert_eq!(repository.new_findings(), NOTHING);
 }
 
 #[test]
-fn merged_stacks_are_matched_within_each_environment() {
+fn merging_stacks_in_every_environment_reports_each_move_within_its_own_environment() {
     let (repository, environments) = (Repository::new(&[]), ["dev", "prod", "stage"]);
     for name in environments {
         repository.add_stack(&format!("{name}/old"), KMS_KEY);
@@ -370,6 +383,7 @@ fn merged_stacks_are_matched_within_each_environment() {
     }
     repository.commit();
     for name in environments {
+        // Merge `old` into `new`. The key's block is identical in all three environments.
         repository.delete_directory(&format!("{name}/old"));
         repository.write(&format!("{name}/new/pasted.tf"), KMS_KEY);
     }
@@ -384,7 +398,7 @@ fn merged_stacks_are_matched_within_each_environment() {
 }
 
 #[test]
-fn user_pool_with_the_same_address_but_a_different_name_is_not_a_move() {
+fn cognito_user_pool_pasted_into_another_stack_is_a_move_unless_the_pool_name_changes() {
     let pool = indoc! {r#"
         resource "aws_cognito_user_pool" "this" {
           name = "customers"

@@ -1,6 +1,7 @@
 //! Tests that cached state reveals when changing an argument other than the name forces
 //! replacement. The cache stores digests of those arguments rather than their values.
 //!
+//! `Repository::new` commits each stack's `main.tf`, and `edit` replaces a string in a file.
 //! `new_findings` runs `check --since=HEAD`, and `findings` runs `check` with the given options.
 //! Both list `SEVERITY CODE STACK`.
 
@@ -46,7 +47,7 @@ fn applied_repository() -> Repository {
 }
 
 #[test]
-fn cached_state_does_not_contain_the_values_of_compared_arguments() {
+fn cached_state_stores_digests_instead_of_the_values_of_arguments_that_force_replacement() {
     let stored = applied_repository().read(".gantrycd/state/network.json");
     // The digests are stored in the `arguments` field.
     assert!(stored.contains(r#""arguments":""#), "{stored}");
@@ -56,7 +57,7 @@ fn cached_state_does_not_contain_the_values_of_compared_arguments() {
 }
 
 #[test]
-fn cidr_block_change_that_depends_on_a_default_warns_only_with_since() {
+fn subnet_replacement_that_depends_on_a_variable_default_warns_only_with_the_since_flag() {
     // Edit the variable's default, or the expression that uses it. With `--since`, the old code
     // reproduces the CIDR block in the state, which confirms that the default is used.
     for (old, new) in [("10.0.0.0/16", "10.1.0.0/16"), ("8, 1)", "8, 2)")] {
@@ -75,6 +76,8 @@ fn cidr_block_change_that_depends_on_a_default_warns_only_with_since() {
             ),
             "{checked:?}"
         );
+        // `explain` also says that the subnet may be replaced, and that its planned action is
+        // unknown.
         let explained = json(&repository.run("explain network/aws_subnet.jobs --format=json"));
         let resource = &explained["resources"][0];
         assert_eq!(
@@ -85,7 +88,7 @@ fn cidr_block_change_that_depends_on_a_default_warns_only_with_since() {
 }
 
 #[test]
-fn baseline_suppresses_a_replacement_regardless_of_the_new_value() {
+fn baselined_subnet_replacement_stays_suppressed_when_the_cidr_block_changes_again() {
     let repository = applied_repository();
     repository.edit(
         "network/main.tf",
@@ -98,9 +101,9 @@ fn baseline_suppresses_a_replacement_regardless_of_the_new_value() {
     assert_eq!(repository.findings("--baseline=baseline.json"), NOTHING);
 }
 
-/// Commits a resource with this `body` in stack `a`, and caches `state` as its attributes. Stack
-/// `b` refers to its ID. Then replaces `old` with `new` in `a`, asserts that `check --since`
-/// passes, and returns its report.
+/// Edits a resource that another stack uses, asserts that `check --since` passes, and returns its
+/// report. Stack `a` declares the resource with the arguments in `body`, and has `state` as its
+/// cached attributes. Stack `b` refers to its ID. The edit replaces `old` with `new` in `a`.
 fn check_edit_to_used_object(
     resource_type: &str,
     body: &str,
@@ -108,6 +111,7 @@ fn check_edit_to_used_object(
     [old, new]: [&str; 2],
 ) -> String {
     let id = &state["id"];
+    // Pick a consumer from the same cloud, which is either Azure or Google Cloud.
     let (consumer_type, argument) = match resource_type.split_once('_') {
         Some(("azurerm", _)) => ("azurerm_role_assignment", "scope"),
         _ => ("google_cloud_scheduler_job", "target"),
@@ -161,6 +165,7 @@ fn edit_that_only_sometimes_forces_replacement_is_listed_as_not_checked() {
             json!({ "id": "projects/shop-prod/datasets/sales", "dataset_id": "sales" }),
             ["sales", "Sales"],
         ),
+        // The other cases change the replication mode, the kind of account and the network plugin.
         (
             "google_secret_manager_secret",
             indoc! {r#"

@@ -22,7 +22,7 @@ const NETWORK: &str = indoc! {r#"
       cidr_block = "10.0.1.0/24"
     }
 "#};
-/// The names of four downstream stacks.
+/// The names of the four stacks that use the VPC and subnet in [`NETWORK`].
 const CONSUMERS: [&str; 4] = ["billing", "data", "orders", "reports"];
 
 /// The code of stack `data`. Other stacks read all of its objects except the table `private`.
@@ -136,7 +136,7 @@ impl Repository {
 
 #[test]
 #[ignore = "slow"]
-fn changed_vpc_cidr_block_is_one_short_problem_in_every_format() {
+fn vpc_replacement_that_breaks_four_stacks_is_reported_as_one_problem_in_every_format() {
     let repository = network();
     repository.edit("network/main.tf", "10.0.0.0/16", "10.9.0.0/16");
     for format in ["text", "markdown", "github"] {
@@ -180,14 +180,15 @@ fn changed_vpc_cidr_block_is_one_short_problem_in_every_format() {
     assert_eq!(findings[0]["group"], findings[1]["group"]);
     assert_ne!(findings[0]["title"], findings[1]["title"]);
 
-    // One comment on the edit suppresses both findings.
+    // One `allow` comment above the edited `cidr_block` suppresses both findings.
     let comment = "  # gantrycd-ls: allow destroys-parent\n  cidr_block = \"10.9";
     repository.edit("network/main.tf", "  cidr_block = \"10.9", comment);
     assert_eq!(repository.run("check --since=HEAD").code, Some(0));
 }
 
 #[test]
-fn rename_and_deletion_in_one_file_are_annotated_on_their_own_lines() {
+fn rename_and_deletion_in_one_file_get_github_annotations_on_their_own_lines() {
+    // Stack `a` has the topics `sales` and `stock`, which stacks `b` and `c` read.
     let for_stock = |code: &str| code.replace("sales", "stock");
     let owner = format!("{TOPIC}\n{}", for_stock(TOPIC));
     let repository = Repository::new(&[
@@ -195,7 +196,7 @@ fn rename_and_deletion_in_one_file_are_annotated_on_their_own_lines() {
         ("b", TOPIC_LOOKUP),
         ("c", &for_stock(TOPIC_LOOKUP)),
     ]);
-    // Rename the first topic, and delete the second.
+    // Rename the topic `sales` to `other`, and put an empty `locals` block where `stock` was.
     repository.write(
         "a/main.tf",
         format!("{}\nlocals {{}}\n", TOPIC.replace("= \"sales", "= \"other")),
@@ -228,6 +229,7 @@ fn updated_object_is_listed_with_its_consumers_without_failing_the_check() {
         ("capacity = 5", "capacity = 6", &[table][..]),
         // The policy document feeds the bucket's policy, so editing it updates the bucket.
         ("s3:GetObject", "s3:ListBucket", &[bucket]),
+        // The value of the output `id` changes.
         (
             "first",
             "second",
@@ -281,10 +283,10 @@ fn text_report_only_prints_limitations_that_could_hide_an_effect_of_the_change()
         assert!(details.contains(remedy), "{details}");
     }
 
-    // The JSON report lists every limitation, even when nothing has changed. This one applies to
-    // all four stacks.
+    // The JSON report lists every limitation, even when nothing has changed.
     repository.commit();
     let report = json(&repository.run("check --since=HEAD --format=json"));
+    // That list is called `gaps`, and its second entry applies to all four stacks.
     assert_eq!(report["summary"]["coverage"]["gaps"][1]["stacks"], 4);
 }
 
@@ -347,7 +349,7 @@ fn edit_to_a_module_that_500_stacks_call_is_reported_as_one_problem() {
     }
     repository.add_stack("![hub](z)", &lookups);
     repository.commit();
-    // Rename every topic, and update every queue in place.
+    // Rename every topic, and update every queue in place by raising `delay_seconds`.
     repository.write(
         "modules/service/main.tf",
         module.replace("-events", "-news").replace("= 1", "= 2"),
@@ -365,6 +367,7 @@ fn edit_to_a_module_that_500_stacks_call_is_reported_as_one_problem() {
         1,
         "{markdown}"
     );
+    // A long list shows its first 10 entries, and folds the rest away.
     assert!(
         markdown.contains("<summary>490 more</summary>"),
         "{markdown}"
@@ -447,6 +450,7 @@ fn new_backend_key_in_a_terragrunt_root_file_is_one_problem_for_all_units() {
 
 #[test]
 fn findings_about_the_same_topic_name_are_grouped_into_one_problem() {
+    // Two resources, `sales` and `again`, that both declare the topic `sales`.
     let twice = TOPIC.to_owned() + &TOPIC.replacen("sales", "again", 1);
     let other = TOPIC.replace("sales", "stock");
     // Each case is the stacks, the finding code, and how often it appears in the default report and
@@ -533,13 +537,15 @@ fn move_between_stacks_is_reported_in_the_file_that_lost_the_block() {
 }
 
 #[test]
-fn assumption_that_the_base_is_deployed_is_printed_once_per_report() {
+fn assumption_that_the_base_revision_is_deployed_is_printed_once_per_report() {
+    // Stack `a` has the topics `news` and `sales`, and stack `b` reads both.
     let other = |text: &str| text.replace("sales", "news");
     let repository = Repository::new(&[
         ("a", &(other(TOPIC) + TOPIC)),
         ("b", &(other(TOPIC_LOOKUP) + TOPIC_LOOKUP)),
     ]);
-    // Rename both topics. Without state, both findings assume that `HEAD` is deployed.
+    // Rename the topics to `new-news` and `new-sales`. Without state, both findings assume that
+    // `HEAD` is deployed.
     repository.write(
         "a/main.tf",
         (other(TOPIC) + TOPIC).replace("= \"", "= \"new-"),
@@ -552,7 +558,8 @@ fn assumption_that_the_base_is_deployed_is_printed_once_per_report() {
     );
     for report in [report, repository.report("--format=markdown")] {
         assert_eq!(report.matches("is deployed").count(), 1, "{report}");
-        // The "Compared …" summary of the whole repository isn't about this change.
+        // The summary of how many resources were compared describes the whole repository, so a
+        // report on one change omits it.
         assert!(!report.contains("Compared"), "{report}");
     }
     // Each annotation is read on its own, so each repeats the assumption.

@@ -1,10 +1,11 @@
 //! Tests for a single change that both deletes an object in stack `a`, its owner, and stops using
 //! it in stack `b`, its consumer. The consumer then has to be applied first, which reverses the
-//! usual order.
+//! usual order. A few contrasting tests rename the object instead, or leave the consumer using it.
 //!
 //! `Repository::new` commits each stack's `main.tf`, and later edits are the change under test.
-//! `TOPIC` declares the SNS topic `sales`, whose ARN is `TOPIC_ARN`. Findings are written as
-//! `SEVERITY CODE STACK`.
+//! `TOPIC` declares the SNS topic `sales`, whose ARN is `TOPIC_ARN`. `remote_state("a")` declares
+//! `data.terraform_remote_state.other` and reads its output `id`. Findings are written as `SEVERITY
+//! CODE STACK`.
 
 use indoc::{formatdoc, indoc};
 
@@ -93,6 +94,7 @@ fn apply_order(repository: &Repository) -> String {
 #[test]
 fn consumer_that_stops_using_a_deleted_topic_is_applied_first() {
     let literal = format!("{TOPIC_ARN:?}");
+    // Each case is the expression that `SINK` had before the change, and its value in the state.
     for (value, value_in_state) in [
         // The consumer used the topic's ARN.
         (&*literal, TOPIC_ARN),
@@ -120,7 +122,7 @@ fn consumer_that_stops_using_a_deleted_topic_is_applied_first() {
 }
 
 #[test]
-fn deleted_topic_still_warns_if_its_arn_is_replaced_by_an_unknown_value() {
+fn deleting_a_topic_still_warns_if_the_consumer_replaces_its_arn_with_an_unknown_value() {
     let repository = delete_topic_and_its_use(&format!("{TOPIC_ARN:?}"), Some(TOPIC_ARN));
     // The variable might hold the same ARN.
     repository.write("b/main.tf", consumer("SINK = var.other"));
@@ -129,7 +131,7 @@ fn deleted_topic_still_warns_if_its_arn_is_replaced_by_an_unknown_value() {
 }
 
 #[test]
-fn owner_is_applied_first_if_the_consumer_never_used_the_object() {
+fn upstream_stack_is_applied_first_if_the_downstream_stack_never_used_the_deleted_topic() {
     let repository = delete_topic_and_its_use("\"none\"", Some("none"));
     assert!(repository.new_findings().is_empty());
     assert_eq!(apply_order(&repository), "a\nb\n");
@@ -137,7 +139,10 @@ fn owner_is_applied_first_if_the_consumer_never_used_the_object() {
 
 #[test]
 fn renamed_topic_warns_only_if_the_consumer_read_it_before_the_change() {
+    // The result must be the same with and without state.
     for value_in_state in [Some("publish it"), None] {
+        // `before` is the committed value of `SINK`, which either reads the topic's output or
+        // doesn't.
         for (before, expected) in [
             (READS_TOPIC_OUTPUT, &["warning breaks-reader a"][..]),
             ("\"none\"", &[]),
@@ -164,11 +169,13 @@ fn renamed_topic_warns_only_if_the_consumer_read_it_before_the_change() {
 }
 
 #[test]
-fn consumer_is_applied_first_if_an_edited_default_deletes_the_object() {
+fn consumer_is_applied_first_if_editing_a_variable_default_deletes_the_topic_it_used() {
+    // The consumer reads `outputs.topic.sales`.
     let entry = format!(
         "SINK = {}",
         READS_TOPIC_OUTPUT.replace("topic", "topic.sales")
     );
+    // The order must not depend on whether the consumer's state shows the ARN.
     for value_in_state in [TOPIC_ARN, "publish it"] {
         let repository = Repository::new(&[("a", TOPICS_BY_NAME), ("b", &consumer(&entry))]);
         let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
@@ -206,13 +213,15 @@ fn consumer_of_a_deleted_dns_record_is_applied_first() {
 }
 
 #[test]
-fn removing_a_map_key_without_state_warns_only_if_the_consumer_reads_that_key() {
+fn removing_a_key_from_a_map_output_warns_only_if_the_consumer_reads_that_key() {
     for (removed_key, expected) in [
         // Both the topic and its key in the output go away, and each produces a warning.
         ("\"sales\",", &["warning breaks-reader a"; 2][..]),
         // The consumer only reads the key `sales`.
         ("\"spare\",", &[]),
     ] {
+        // Stack `a` lists the topics `sales` and `spare`, and the consumer reads
+        // `outputs.topic.sales`. Neither stack has state.
         let owner = TOPICS_BY_NAME.replace("var.topics", r#"["sales", "spare",]"#);
         let entry = format!(
             "SINK = {}",
@@ -232,6 +241,7 @@ fn editor_stops_warning_about_a_deleted_topic_once_the_consumer_drops_it() {
             {key} = "${{data.terraform_remote_state.other.outputs.topic["{key}"]}}:${{var.other}}"
         "#}
     };
+    // Stack `a` has the topics `sales` and `spare`, and the consumer uses both.
     let owner = TOPICS_BY_NAME.replace("var.topics", r#"["sales", "spare"]"#) + KEPT_OUTPUT;
     let repository = Repository::new(&[
         ("a", &owner),

@@ -14,6 +14,8 @@ use super::*;
 /// Returns a repository in which the root stack and stack `b` each rename something that the other
 /// reads, and both declare the same bucket. The root stack thus appears in many kinds of message.
 fn with_mutual_breakage() -> Repository {
+    // The root stack has the topic `sales` and the output `id`, and stack `b` has the topic
+    // `stock`.
     let stock = |code: &str| code.replace("sales", "stock");
     let root = [
         TOPIC,
@@ -24,6 +26,7 @@ fn with_mutual_breakage() -> Repository {
     .concat();
     let other = [TOPIC_LOOKUP, &stock(TOPIC), BUCKET, &remote_state(".")].concat();
     let repository = Repository::new(&[(".", &root), ("b", &other)]);
+    // Rename all three.
     repository.edit("main.tf", r#"= "sales""#, r#"= "orders""#);
     repository.edit("main.tf", "\"id\"", "\"key\"");
     repository.edit("b/main.tf", r#"= "stock""#, r#"= "store""#);
@@ -116,7 +119,7 @@ fn assert_all_outputs(repository: &Repository) {
 
 #[test]
 #[ignore = "slow"]
-fn root_stack_is_spelled_out_in_prose_but_is_a_dot_in_commands_and_json() {
+fn top_level_stack_is_called_the_root_stack_in_messages_but_a_dot_in_commands_and_json() {
     let repository = with_mutual_breakage();
     assert_all_outputs(&repository);
     // State produces different messages, so check again with it, and with a Terraform workspace.

@@ -1,11 +1,14 @@
-//! Tests that advice, such as reverting an edit, is only offered while the conditions that make it
-//! safe still hold.
+//! Tests that advice, such as reverting an edit, is safe to follow. It must cover everything that
+//! the edit affects, quote its commands correctly, and be withdrawn once the edit is applied or the
+//! cached state is stale. A few tests check that following advice, by renaming a duplicate or
+//! writing a baseline, leaves no finding behind.
 //!
 //! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
 //! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333. `TOPIC`
 //! declares the SNS topic `sales`, `TOPIC_LOOKUP` reads it, and `BUCKET` declares the bucket
 //! `shop-logs` as `aws_s3_bucket.logs`. `apply_bucket` caches a state with that bucket for stack
-//! `a` and an empty one for `b`, and `move_bucket` moves its block from `a` to `b`.
+//! `a` and an empty one for `b`, and `move_bucket` moves its block from `a` to `b`. `bucket(NAME)`
+//! and `topic(NAME)` return the state attributes of the bucket `shop-NAME` and the topic `NAME`.
 //!
 //! `report_and_diagnostics` returns the text of `check --since=HEAD` and of the editor.
 //! `assert_contains_but_not` takes a string, a fragment that it must contain, and one that it must
@@ -58,8 +61,9 @@ fn with_bucket_module(callers: &[&str]) -> Repository {
 }
 
 #[test]
-fn revert_is_not_suggested_once_one_stack_has_applied_the_edit() {
+fn reverting_a_shared_module_edit_is_not_suggested_once_one_stack_has_applied_it() {
     let repository = with_bucket_module(&["dev", "prod"]);
+    // Rename each stack's bucket from `shop-STACK` to `shop-new-STACK`.
     repository.edit("m/main.tf", "shop-", "shop-new-");
     for text in repository.report_and_diagnostics() {
         assert_contains_but_not(&text, REVERT, "has already applied");
@@ -151,6 +155,7 @@ fn finish_move_is_refused_until_stale_state_is_fetched_again() {
 
 #[test]
 fn state_that_predates_a_committed_moved_block_is_treated_as_stale() {
+    // Returns the bucket's block with another resource name.
     let named = |name| BUCKET.replace("\"logs\"", name);
     let moved = indoc! {"
         moved {
@@ -162,6 +167,7 @@ fn state_that_predates_a_committed_moved_block_is_treated_as_stale() {
     let repository = Repository::new(&[("a", &(named("\"second\"") + moved)), ("b", "")]);
     apply_bucket(&repository);
     backdate_state(&repository, "a");
+    // The change renames the resource again, and drops the `moved` block.
     repository.write("a/main.tf", named("\"third\""));
     // The help says to fetch state first, instead of offering a `moved` block.
     for text in repository.report_and_diagnostics() {
@@ -170,7 +176,7 @@ fn state_that_predates_a_committed_moved_block_is_treated_as_stale() {
 }
 
 #[test]
-fn deletion_is_called_possibly_unsafe_if_only_stale_state_lacks_the_object() {
+fn deleting_a_bucket_missing_from_cached_state_may_be_unsafe_only_if_that_state_is_stale() {
     let repository = Repository::new(&[("a", BUCKET)]);
     repository.import_state("a", &[]);
     repository.write("a/main.tf", "\n");
@@ -186,6 +192,7 @@ fn deletion_is_called_possibly_unsafe_if_only_stale_state_lacks_the_object() {
 fn second_change_of_a_backend_key_is_reported_as_a_new_finding() {
     let repository = Repository::new(&[("a", BUCKET), ("b", "")]);
     apply_bucket(&repository);
+    // The backend key goes from `a` to `second` in a commit, and then to `third` in the change.
     repository.edit("a/setup.tf", "\"a\"", "\"second\"");
     repository.commit();
     assert_eq!(repository.new_findings(), NOTHING);
@@ -224,7 +231,7 @@ fn switch_from_count_to_for_each_advises_a_moved_block_for_every_instance() {
 #[test]
 fn advice_for_an_edit_to_a_shared_module_covers_every_calling_stack() {
     let repository = with_bucket_module(&["dev", "prod"]);
-    // After a rename, one `moved` block in the module covers every caller.
+    // Rename the resource `logs` to `audit`. One `moved` block in the module covers every caller.
     repository.edit("m/main.tf", "\"logs\"", "\"audit\"");
     for text in repository.report_and_diagnostics() {
         assert_contains_but_not(
@@ -267,7 +274,7 @@ fn committed_rename_with_stale_state_suggests_fetching_instead_of_reverting() {
 }
 
 #[test]
-fn apply_order_advice_holds_back_a_stack_with_a_breaking_change() {
+fn apply_order_advice_says_not_to_apply_a_stack_that_has_a_breaking_change() {
     let repository = Repository::new(&[("net", TOPIC), ("app", ""), ("other", TOPIC_LOOKUP)]);
     repository.import_state("net", &[("aws_sns_topic.sales", topic("sales"))]);
     repository.import_state("other", &[("data.aws_sns_topic.sales", topic("sales"))]);
@@ -316,6 +323,7 @@ fn baselined_topic_replacement_stays_suppressed_after_it_is_applied() {
             json!({ "topic_arn": TOPIC_ARN }),
         )],
     );
+    // Write one baseline before the topic is renamed, and one after.
     repository.run("check --write-baseline=empty.json");
     repository.edit("a/main.tf", r#"= "sales""#, r#"= "orders""#);
     assert_eq!(repository.new_findings(), ["error destroys-parent a"]);
@@ -365,7 +373,7 @@ fn suggested_command_quotes_stack_names_with_shell_characters() {
         ("live/a", "live/a"),
     ] {
         let repository = Repository::new(&[(name, TOPIC)]);
-        // A new backend key makes the report suggest `gantrycd-ls refresh`.
+        // Prefix the backend key with `new/`, which makes the report suggest `gantrycd-ls refresh`.
         repository.edit(
             &format!("{name}/setup.tf"),
             "key    = \"",

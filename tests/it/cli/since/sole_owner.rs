@@ -1,13 +1,15 @@
 //! Tests for dependencies that can't be proven, for example because a name contains an unknown
-//! variable. If exactly one stack can own what the consumer refers to, we assume that it does and
-//! report a warning, which fails the check. With several candidates or weaker evidence, we only
-//! report a note, whose severity is `information`.
+//! variable. If only one stack could own the object or output that a consumer refers to, we assume
+//! that it does. Deleting or renaming the object or output is then a warning, which fails the
+//! check. With several candidates or weaker evidence, we only report a note, whose severity is
+//! `information`.
 //!
 //! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
 //! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333.
 //! `use_profile` replaces that account with an AWS profile. `TOPIC` declares the SNS topic `sales`,
-//! and `TOPIC_LOOKUP` is a data source that reads it. Findings are written as `SEVERITY CODE
-//! STACK`.
+//! and `TOPIC_LOOKUP` is a data source that reads it. `BUCKET` declares the bucket `shop-logs`.
+//! `assert_contains_but_not` takes a string, a fragment that it must contain, and one that it must
+//! not. Findings are written as `SEVERITY CODE STACK`.
 
 use indoc::{formatdoc, indoc};
 
@@ -121,7 +123,7 @@ fn removing_a_queue_warns_if_a_lookup_uses_the_same_name_template() {
 }
 
 #[test]
-fn renamed_queue_is_only_a_note_if_two_stacks_could_own_it() {
+fn renaming_a_queue_is_only_a_note_if_the_consumers_lookup_could_match_two_stacks() {
     let repository = Repository::new(&[
         ("dev/queues", QUEUE),
         ("dev/app", QUEUE_LOOKUP),
@@ -139,7 +141,8 @@ fn renamed_queue_is_only_a_note_if_two_stacks_could_own_it() {
 }
 
 #[test]
-fn renamed_queue_in_dev_is_only_a_note_if_prod_has_its_own_queue() {
+fn renaming_a_dev_queue_is_only_a_note_if_the_prod_consumer_has_a_prod_queue_to_read() {
+    // `prod/queues` names its queue `jobs-prod`, which the lookup in `prod/app` may mean.
     let repository = Repository::new(&[
         ("dev/queues", QUEUE),
         ("prod/queues", &QUEUE.replace("${var.env}", "prod")),
@@ -150,7 +153,7 @@ fn renamed_queue_in_dev_is_only_a_note_if_prod_has_its_own_queue() {
 }
 
 #[test]
-fn renamed_topic_in_dev_passes_if_prod_may_have_its_own_topic() {
+fn renaming_a_dev_topic_passes_the_check_if_the_prod_consumer_may_read_a_prod_topic() {
     let from_variable = TOPIC.replace(r#"= "sales""#, "= var.name") + r#"variable "name" {}"#;
     let in_module = r#"module "topic" { source = "git::https://example.com/topic.git" }"#;
     let in_module_with_name = indoc! {r#"
@@ -159,10 +162,12 @@ fn renamed_topic_in_dev_passes_if_prod_may_have_its_own_topic() {
           topic_name = "sales"
         }
     "#};
-    // `prod/app` reads a topic with the name that `dev/topics` gives up. Each case adds a third
-    // stack, and lists its name, code and AWS profile, followed by the expected exit code.
+    // `dev/topics` renames its topic `sales`, and `prod/app` looks up a topic with that name. Each
+    // case adds a third stack, and lists its name, code and AWS profile, followed by the expected
+    // exit code.
     for (stack, code, profile, expected) in [
-        // A topic with an unknown name may be the one that `prod/app` reads.
+        // A topic with an unknown name may be the one that `prod/app` reads, whatever its stack is
+        // called.
         ("prod/topics", &*from_variable, "ci", 0),
         ("prod/messaging", &from_variable, "ci", 0),
         // So may a topic with the same name, even under another profile.
@@ -191,7 +196,7 @@ fn renamed_topic_in_dev_passes_if_prod_may_have_its_own_topic() {
 }
 
 #[test]
-fn renamed_queue_is_only_a_note_if_the_consumer_uses_another_profile() {
+fn renaming_a_queue_is_only_a_note_if_the_consumer_uses_another_aws_profile() {
     let stacks = [("a", QUEUE, "dev"), ("b", QUEUE_LOOKUP, "prod")];
     let repository = Repository::new(&stacks.map(|(name, code, _)| (name, code)));
     for (name, _, profile) in stacks {
@@ -203,7 +208,7 @@ fn renamed_queue_is_only_a_note_if_the_consumer_uses_another_profile() {
 }
 
 #[test]
-fn terraform_workspaces_of_owner_and_consumer_are_paired_by_name() {
+fn renaming_a_queue_warns_about_its_consumer_in_the_terraform_workspace_of_the_same_name() {
     let repository = Repository::new(&[("queues", QUEUE), ("app", QUEUE_LOOKUP)]);
     repository.write(
         "gantrycd.hcl",
@@ -218,7 +223,7 @@ fn terraform_workspaces_of_owner_and_consumer_are_paired_by_name() {
 }
 
 #[test]
-fn deleted_queue_with_a_generic_name_is_only_a_note() {
+fn deleting_a_queue_is_only_a_note_if_its_name_template_is_too_generic_to_match_a_lookup() {
     // Unlike `jobs-`, these prefixes don't single out one queue.
     for prefix in ["${var.team}-", "default-"] {
         let [owner, consumer] = [QUEUE, QUEUE_LOOKUP]
@@ -243,7 +248,7 @@ fn changing_the_variable_in_a_queue_name_is_listed_as_not_checked() {
 }
 
 #[test]
-fn deleting_a_topic_ignores_a_similar_arn_in_another_account() {
+fn deleting_a_topic_does_not_break_a_consumer_of_a_same_named_topic_in_another_account() {
     let alarm = indoc! {r#"
         resource "aws_cloudwatch_metric_alarm" "cpu" {
           alarm_actions = ["arn:aws:sns:eu-west-1:444455556666:sales"]
@@ -263,11 +268,12 @@ fn edit_to_an_uninstalled_module_call_warns_only_if_its_vpc_clearly_goes_away() 
         }
     "};
     let unknown = VPC_CALL.replace("\"shop-net\"", "var.name") + r#"variable "name" {}"#;
+    // Each case is the new code of stack `net`, and the severity of the finding.
     for (edited, severity) in [
         // The call is deleted, or replaced by something unrelated.
         ("", "warning"),
         (BUCKET, "warning"),
-        // Another call still passes `shop-net`, so it may create the same VPC.
+        // The call becomes `module.net` with `title = "shop-net"`, so it may create the same VPC.
         (
             &VPC_CALL
                 .replace("\"vpc\"", "\"net\"")
@@ -293,6 +299,7 @@ fn edit_to_an_uninstalled_module_call_warns_only_if_its_vpc_clearly_goes_away() 
 
 #[test]
 fn deleted_output_warns_if_only_one_stack_could_have_provided_it() {
+    // The consumer reads this backend key, which is either known or partly unknown.
     for key in ["live/net", "${var.env}/net"] {
         let repository = Repository::new(&[("live/net", OUTPUT), ("app", &read_output(key))]);
         // This stack has the same key, but not the output.
@@ -315,7 +322,8 @@ fn deleted_output_that_two_stacks_may_provide_only_produces_a_note() {
 }
 
 #[test]
-fn deleted_output_is_only_a_note_if_the_matching_backend_key_is_generic() {
+fn deleted_output_is_only_a_note_if_just_a_common_backend_key_links_it_to_the_consumer() {
+    // The consumer's state bucket is unknown, and many stacks anywhere could use this key.
     let repository = Repository::new(&[
         ("net", OUTPUT),
         ("app", &read_output("prod/terraform.tfstate")),
@@ -360,6 +368,7 @@ fn partly_known_hcp_workspace_name_is_matched_to_a_stack_by_directory() {
 
 #[test]
 fn deleted_output_does_not_warn_if_the_consumer_wraps_it_in_try() {
+    // The consumer's output becomes `try(….outputs.vpc_id, null)`.
     let reader = read_output("net")
         .replace("value = data", "value = try(data")
         .replace("vpc_id }", "vpc_id, null) }");
@@ -370,6 +379,7 @@ fn deleted_output_does_not_warn_if_the_consumer_wraps_it_in_try() {
 
 #[test]
 fn terragrunt_hook_or_generated_file_does_not_hide_a_deleted_output_or_resource() {
+    // The hook or `generate` blocks are already committed, and the change deletes the output.
     for terragrunt_code in [HOOK, UNKNOWN_FILE, &UNKNOWN_FILE.repeat(2)] {
         let repository = with_units(terragrunt_code);
         repository.write("net/main.tf", "");

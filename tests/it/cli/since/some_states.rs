@@ -2,12 +2,16 @@
 //! have state available, and even after `a` has been applied. Many tests run every combination
 //! through [`assert_exit_codes`], where 1 means that the check fails.
 //!
+//! The later tests cover other situations in which state is missing or partial, such as duplicates,
+//! renamed blocks, partial backends and a stack that Git ignores.
+//!
 //! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
 //! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333.
 //! `use_profile` replaces that account with an AWS profile. `TOPIC` declares the SNS topic `sales`,
 //! `TOPIC_LOOKUP` reads it, and `BUCKET` declares the bucket `shop-logs` as `aws_s3_bucket.logs`.
-//! `remote_state(KEY)` reads the output `id` of the stack with that backend key. Findings are
-//! written as `SEVERITY CODE STACK`, and a *note* has the severity `information`.
+//! `remote_state(KEY)` reads the output `id` of the stack with that backend key.
+//! `assert_contains_but_not` takes a string, a fragment that it must contain, and one that it must
+//! not. Findings are written as `SEVERITY CODE STACK`, and a *note* has the severity `information`.
 
 use indoc::{formatdoc, indoc};
 
@@ -139,9 +143,10 @@ fn with_unit(module: &str, consumer: &str, old: &str, new: &str) -> Repository {
 }
 
 #[test]
-fn changed_output_that_renames_a_downstream_table_fails_regardless_of_state() {
+fn changed_output_that_renames_a_downstream_table_fails_the_check_with_or_without_state() {
     let reader = remote_state("a") + &table("lower(data.terraform_remote_state.other.outputs.id)");
-    // The consumer lowercases the output, so `SHOP` leaves the table's name unchanged.
+    // Each case is the output's new value and the exit code. The consumer lowercases the output, so
+    // `SHOP` leaves the table's name unchanged.
     for (value, code) in [("store", 1), ("SHOP", 0)] {
         let repository = Repository::new(&[
             ("a", "output \"id\" { value = \"shop\" }\n"),
@@ -158,11 +163,13 @@ fn changed_output_that_renames_a_downstream_table_fails_regardless_of_state() {
 }
 
 #[test]
-fn output_switched_to_another_resource_fails_if_it_renames_a_downstream_table() {
+fn output_switched_to_another_resource_fails_the_check_if_it_renames_a_downstream_table() {
+    // Stack `a` has the topics `sales` and `shop`.
     let owner = format!("{TOPIC}{}", TOPIC.replace("sales", "shop"))
         + &block(r#"output "id""#, "value = aws_sns_topic.shop.name");
     let reader = remote_state("a") + &table("data.terraform_remote_state.other.outputs.id");
     let repository = Repository::new(&[("a", &owner), ("b", &reader)]);
+    // Point the output at `aws_sns_topic.sales.name` instead.
     repository.edit("a/main.tf", ".shop.", ".sales.");
     let resources = |value| {
         vec![
@@ -183,7 +190,8 @@ fn output_switched_to_another_resource_fails_if_it_renames_a_downstream_table() 
 }
 
 #[test]
-fn changed_tag_warns_only_if_the_stack_that_looks_it_up_uses_the_same_profile() {
+fn changed_vpc_tag_warns_only_if_the_stack_that_looks_it_up_uses_the_same_aws_profile() {
+    // Each case is the AWS profile of stack `b`, and the number of warnings. Stack `a` uses `dev`.
     for (profile, warnings) in [("dev", 1), ("prod", 0)] {
         let repository = Repository::new(&[("a", &vpc("m", TAGS)), ("b", VPC_LOOKUP)]);
         repository.use_profile("a", "dev");
@@ -199,7 +207,7 @@ fn changed_tag_warns_only_if_the_stack_that_looks_it_up_uses_the_same_profile() 
 }
 
 #[test]
-fn changed_parameter_that_renames_a_downstream_table_fails_regardless_of_state() {
+fn changed_ssm_parameter_that_renames_a_downstream_table_fails_the_check_with_or_without_state() {
     let owner = block(
         r#"resource "aws_ssm_parameter" "p""#,
         "name = \"/prefix\"\nvalue = \"shop\"",
@@ -220,7 +228,7 @@ fn changed_parameter_that_renames_a_downstream_table_fails_regardless_of_state()
 }
 
 #[test]
-fn second_vpc_that_makes_a_tag_lookup_ambiguous_fails_regardless_of_state() {
+fn second_vpc_that_makes_a_tag_lookup_ambiguous_fails_the_check_with_or_without_state() {
     // Each case is the new VPC's `Name` tag and the exit code. Stack `b` looks up `shop`.
     for (name, code) in [("shop", 1), ("other", 0)] {
         let repository = Repository::new(&[("a", &vpc("m", TAGS)), ("b", VPC_LOOKUP)]);
@@ -234,13 +242,14 @@ fn second_vpc_that_makes_a_tag_lookup_ambiguous_fails_regardless_of_state() {
 }
 
 #[test]
-fn changed_terragrunt_input_that_breaks_a_tag_lookup_fails_regardless_of_state() {
+fn changed_terragrunt_input_that_breaks_a_tag_lookup_fails_the_check_with_or_without_state() {
     let module = indoc! {r#"
         variable "own" { type = map(string) }
         variable "tags" { default = {} }
     "#}
     .to_owned()
         + &vpc("m", "merge(var.own, var.tags)");
+    // The input changes the VPC's `Name` tag from `shop` to `x`.
     let repository = with_unit(
         &module,
         VPC_LOOKUP,
@@ -255,7 +264,7 @@ fn changed_terragrunt_input_that_breaks_a_tag_lookup_fails_regardless_of_state()
 }
 
 #[test]
-fn rename_caused_by_falling_back_to_a_variable_default_fails_regardless_of_state() {
+fn topic_renamed_by_falling_back_to_a_variable_default_fails_the_check_with_or_without_state() {
     let module = "variable \"title\" { default = \"app\" }\n".to_owned()
         + &TOPIC.replace(r#"= "sales""#, "= var.title");
     let topic = |address, name| vec![(address, aws_attributes("sns", "", name))];
@@ -295,6 +304,7 @@ fn renamed_secret_fails_the_check_only_if_its_consumer_is_in_the_same_account() 
     };
     assert_exit_codes(&repository, &states, 1);
 
+    // The same rename is harmless if stack `a` is in another account.
     let elsewhere = Repository::new(&[("a", &secret("resource")), ("b", &secret("data"))]);
     elsewhere.edit("a/setup.tf", "111122223333", "444455556666");
     elsewhere.commit();
@@ -304,7 +314,7 @@ fn renamed_secret_fails_the_check_only_if_its_consumer_is_in_the_same_account() 
 }
 
 #[test]
-fn enabling_a_second_policy_for_one_bucket_fails_regardless_of_state() {
+fn enabling_a_second_policy_for_one_bucket_fails_the_check_with_or_without_state() {
     // `count` is the block's `count` line, or empty. A bucket can only have one policy.
     let policy = |count| {
         block(
@@ -316,6 +326,7 @@ fn enabling_a_second_policy_for_one_bucket_fails_regardless_of_state() {
         "variable \"attach\" {{ type = bool }}\n{BUCKET}{}",
         policy("count = var.attach ? 1 : 0\n")
     );
+    // Stack `b` already manages the bucket's policy, and the edit enables another one in `a`.
     let repository = with_unit(&module, &policy(""), "attach = false", "attach = true");
     let bucket = ("aws_s3_bucket.logs", behind::bucket("logs"));
     let attributes = json!({ "id": "shop-logs", "bucket": "shop-logs" });
@@ -328,7 +339,7 @@ fn enabling_a_second_policy_for_one_bucket_fails_regardless_of_state() {
 }
 
 #[test]
-fn applied_deletion_of_a_duplicate_is_a_note_unless_a_removed_block_kept_it() {
+fn already_applied_deletion_of_a_duplicate_topic_is_a_note_unless_a_removed_block_kept_the_topic() {
     let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC)]);
     // Stack `a` has already applied the deletion, which destroyed the topic that `b` also manages.
     repository.import_state("a", &[]);
@@ -338,6 +349,7 @@ fn applied_deletion_of_a_duplicate_is_a_note_unless_a_removed_block_kept_it() {
     );
     repository.write("a/main.tf", "\n");
     assert_eq!(repository.new_findings(), ["information breaks-reader a"]);
+    // With a `removed` block, that apply only forgot the topic.
     repository.write(
         "a/main.tf",
         block(
@@ -354,6 +366,7 @@ fn renaming_a_resource_block_suggests_a_moved_block() {
     // Only the address changes. The topic keeps its name, so this is just a note.
     repository.edit("a/main.tf", "\"sales\" {", "\"sales_v1\" {");
     assert_eq!(repository.new_findings(), ["information breaks-reader a"]);
+    // With state, both the advice and the quick fix offer a `moved` block.
     repository.import_state(
         "a",
         &[("aws_sns_topic.sales", aws_attributes("sns", "", "sales"))],
@@ -405,7 +418,7 @@ fn identical_partial_backends_do_not_hide_a_duplicate() {
 }
 
 #[test]
-fn gitignored_copy_of_a_stack_is_skipped_with_every_git_index_format() {
+fn gitignored_copy_of_a_stack_is_skipped_and_no_git_index_format_or_truncation_causes_a_panic() {
     let repository = Repository::new(&[("a", BUCKET)]);
     // Both directories are ignored, but `a` is tracked, which only the Git index reveals.
     repository.write(".gitignore", "/backup/\n/a/\n");
@@ -432,7 +445,7 @@ fn gitignored_copy_of_a_stack_is_skipped_with_every_git_index_format() {
 }
 
 #[test]
-fn changing_a_shared_role_membership_reports_the_other_stack_even_without_its_state() {
+fn replacing_a_postgresql_grant_is_reported_if_a_stack_without_state_also_manages_it() {
     let membership = |role: &str| {
         let provider = block(r#"provider "postgresql""#, r#"host = "db.example.com""#);
         let body = format!("role = \"app\"\ngrant_role = \"{role}\"");
@@ -501,7 +514,7 @@ fn ssm_parameter_edit_that_removes_a_downstream_for_each_key_is_a_note() {
     let repository = Repository::new(&[("a", &parameter), ("b", &(lookup + &topics))]);
     repository.edit("a/main.tf", "x,y", "x");
     assert_eq!(repository.new_findings(), ["information breaks-reader a"]);
-    // Adding a key destroys nothing.
+    // Going from `x,y` to `x,y,z` only adds a key, which destroys nothing.
     repository.edit("a/main.tf", "\"x\"", "\"x,y,z\"");
     assert_eq!(repository.new_findings(), NOTHING);
 }

@@ -1,10 +1,12 @@
 //! Tests for the advice that follows a change of *state address*, the place where a backend keeps a
 //! stack's state. We only suggest copying a state or leaving it behind when there is evidence that
-//! doing so is safe.
+//! doing so is safe. The last two tests apply the same caution to `finish-move`, which moves a
+//! single resource between states.
 //!
 //! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
 //! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333. `TOPIC`
-//! declares the SNS topic `sales`, and `BUCKET` declares `aws_s3_bucket.logs`.
+//! declares the SNS topic `sales`, and `BUCKET` declares the bucket `shop-logs` as
+//! `aws_s3_bucket.logs`. `bucket(NAME)` returns the state attributes of `shop-NAME`.
 //!
 //! `report_and_diagnostics` returns the text of `check --since=HEAD` and of the editor.
 //! `assert_contains_but_not` takes a string, a fragment that it must contain, and one that it must
@@ -27,7 +29,7 @@ fn replace_directory(old: &str, new: &str) -> Repository {
 }
 
 #[test]
-fn new_directory_is_treated_as_a_moved_stack_only_if_its_object_names_match() {
+fn deleted_and_added_stack_are_treated_as_a_move_only_if_their_cloud_object_names_match() {
     for code in [
         indoc! {r#"
             module "db" {
@@ -42,7 +44,8 @@ fn new_directory_is_treated_as_a_moved_stack_only_if_its_object_names_match() {
             }
         "#},
     ] {
-        // With other names, it's an unrelated stack that happens to look alike.
+        // If the cloud object is named after `globex` instead of `acme`, it's an unrelated stack
+        // that happens to look alike.
         assert_eq!(
             replace_directory(code, &code.replace("acme", "globex")).new_findings(),
             NOTHING
@@ -88,9 +91,11 @@ fn copying_state_is_not_advised_if_the_new_stack_lacks_some_resources() {
 #[test]
 fn copying_state_is_not_advised_if_it_would_overwrite_another_moved_stack() {
     let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);
-    // Stack `a` takes the key that still holds the state of stack `b`.
+    // Stack `b` moves to the backend key `c`, and stack `a` takes the key `b`, which still holds
+    // the state of stack `b`.
     repository.edit("a/setup.tf", "\"a\"", "\"b\"");
     repository.edit("b/setup.tf", "\"b\"", "\"c\"");
+    // This phrase introduces the advice to copy the state of `a`.
     assert!(
         !repository
             .report_and_diagnostics()
@@ -102,6 +107,7 @@ fn copying_state_is_not_advised_if_it_would_overwrite_another_moved_stack() {
 #[test]
 fn merged_stacks_are_reported_as_unfinished_moves_and_not_as_abandoned_state() {
     for has_states in [false, true] {
+        // Stacks `a`, `b` and `c` each have one bucket named after them, and are merged into `all`.
         let blocks = ["a", "b", "c"].map(|name| BUCKET.replace("logs", name));
         let repository =
             Repository::new(&[("a", &blocks[0]), ("b", &blocks[1]), ("c", &blocks[2])]);
@@ -125,7 +131,7 @@ fn merged_stacks_are_reported_as_unfinished_moves_and_not_as_abandoned_state() {
 }
 
 #[test]
-fn changing_a_shared_backend_key_is_advised_only_for_a_new_stack() {
+fn stack_that_shares_a_backend_key_is_advised_to_change_it_only_if_the_stack_is_new() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.add_stack("b", BUCKET);
     // The new stack `b` uses the backend key of stack `a`.
@@ -147,7 +153,7 @@ fn changing_a_shared_backend_key_is_advised_only_for_a_new_stack() {
 }
 
 #[test]
-fn stacks_with_one_key_but_different_workspace_prefixes_do_not_share_state() {
+fn stacks_with_the_same_backend_key_but_different_workspace_key_prefixes_do_not_share_state() {
     let repository = Repository::new(&[]);
     for name in ["shop", "blog"] {
         repository.add_stack(
@@ -175,7 +181,7 @@ fn stacks_with_one_key_but_different_workspace_prefixes_do_not_share_state() {
 }
 
 #[test]
-fn swapped_backend_keys_advise_restoring_the_old_addresses() {
+fn swapping_the_backend_keys_of_two_stacks_advises_restoring_the_old_keys() {
     let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);
     repository.edit("a/setup.tf", r#"= "a""#, r#"= "b""#);
     repository.edit("b/setup.tf", r#"= "b""#, r#"= "a""#);
@@ -187,6 +193,7 @@ fn swapped_backend_keys_advise_restoring_the_old_addresses() {
 #[test]
 fn backend_key_that_points_at_an_unrelated_state_advises_restoring_the_old_key() {
     let repository = Repository::new(&[("a", TOPIC)]);
+    // Change the backend key from `a` to `other`.
     repository.edit("a/setup.tf", r#"= "a""#, r#"= "other""#);
     // The state under the new key contains a bucket that the stack never declared.
     repository.import_state("a", &[("aws_s3_bucket.logs", bucket("logs"))]);
@@ -221,7 +228,7 @@ fn finish_move_does_not_mistake_an_outdated_state_for_the_source_of_a_move() {
 }
 
 #[test]
-fn finish_move_refuses_a_move_to_another_profile_whose_account_is_unknown() {
+fn finish_move_refuses_a_move_to_another_aws_profile_whose_account_is_unknown() {
     // The topic moves from profile `dev` to `profile`. Each case ends with the expected exit code.
     for (profile, code) in [("dev", 0), ("prod", 1)] {
         let repository = Repository::new(&[("a", TOPIC), ("b", "")]);

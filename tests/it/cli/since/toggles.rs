@@ -57,7 +57,7 @@ fn making_a_topic_conditional_is_not_reported_if_the_variable_is_true() {
 }
 
 #[test]
-fn toggle_that_a_pipeline_may_switch_on_is_listed_as_not_checked() {
+fn making_a_topic_conditional_is_listed_as_not_checked_if_a_pipeline_may_set_the_variable() {
     // Each case is the code that is already committed, and a file that the change adds.
     for (committed, added) in [
         // A pipeline may already be setting a variable that existed before.
@@ -79,7 +79,7 @@ fn toggle_that_a_pipeline_may_switch_on_is_listed_as_not_checked() {
 }
 
 #[test]
-fn new_toggle_is_listed_as_not_checked_if_a_variable_file_may_set_it() {
+fn disabling_a_topic_with_a_new_variable_is_listed_as_not_checked_if_a_tfvars_file_may_set_it() {
     let repository = with_applied_topic("");
     add_count(&repository);
     repository.write("a/toggle.tf", OFF_BY_DEFAULT);
@@ -109,7 +109,7 @@ fn switching_off_a_block_with_an_unknown_count_is_listed_as_not_checked() {
 }
 
 #[test]
-fn disabling_a_topic_is_only_a_note_if_another_block_recreates_it() {
+fn disabling_a_used_topic_is_only_a_note_if_another_block_recreates_it() {
     let repository = with_applied_topic("");
     add_count(&repository);
     // `aws_sns_topic.twin` declares a topic that is also named `sales`.
@@ -119,7 +119,7 @@ fn disabling_a_topic_is_only_a_note_if_another_block_recreates_it() {
 }
 
 #[test]
-fn moving_a_block_into_a_disabled_module_warns_or_is_listed_as_not_checked() {
+fn moving_a_used_topic_into_a_module_disabled_by_a_variable_warns_only_if_the_variable_is_new() {
     let moved = indoc! {"
         moved {
           from = aws_sns_topic.sales

@@ -10,7 +10,7 @@ use indoc::{formatdoc, indoc};
 use super::{NOTHING, Repository, TOPIC, TOPIC_LOOKUP, json};
 
 #[test]
-fn new_azure_resource_updates_its_security_group_but_not_its_resource_group() {
+fn new_azure_resource_lists_its_security_group_as_updated_but_not_its_resource_group() {
     let provider = indoc! {r#"
         provider "azurerm" {
           subscription_id = "11111111-1111-1111-1111-111111111111"
@@ -54,6 +54,7 @@ fn new_azure_resource_updates_its_security_group_but_not_its_resource_group() {
 
 #[test]
 fn value_that_becomes_unknown_is_listed_as_not_checked_rather_than_as_an_update() {
+    // The topic has `name = var.name` and `display_name = "old"`.
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name\n  display_name = \"old\"")
         + "variable \"name\" {}\n";
     let repository = Repository::new(&[("a", &topic), ("b", TOPIC_LOOKUP)]);
@@ -82,7 +83,7 @@ fn value_that_becomes_unknown_is_listed_as_not_checked_rather_than_as_an_update(
 }
 
 #[test]
-fn tag_edit_is_listed_only_if_a_consumer_looks_up_that_tag() {
+fn tag_edit_is_listed_as_affecting_a_consumer_only_if_the_consumer_looks_up_that_tag() {
     let vpc = indoc! {r#"
         resource "aws_vpc" "v" {
           tags = { Name = "main" }
@@ -94,11 +95,12 @@ fn tag_edit_is_listed_only_if_a_consumer_looks_up_that_tag() {
     let attributes = json!({ "arn": arn, "id": "vpc-0a0a0a0a", "tags": tags, "tags_all": tags });
     repository.import_state("a", &[("aws_vpc.v", attributes.clone())]);
     repository.import_state("b", &[("data.aws_vpc.v", attributes)]);
-    // Stack `b` finds the VPC by its `Name` tag, so another tag doesn't matter.
+    // Add an `Owner` tag. Stack `b` finds the VPC by its `Name` tag, so this doesn't affect it.
     repository.edit("a/main.tf", "{ Name", r#"{ Owner = "me", Name"#);
     assert_eq!(repository.touched(), NOTHING);
 
-    // The new value is unknown, so the edit is listed here rather than reported as a finding.
+    // Give the `Name` tag an unknown value. The lookup may or may not break, so the edit is listed
+    // but isn't a finding.
     repository.edit("a/main.tf", "\"main\"", "timestamp()");
     assert_eq!(
         repository.touched(),
@@ -107,7 +109,7 @@ fn tag_edit_is_listed_only_if_a_consumer_looks_up_that_tag() {
 }
 
 #[test]
-fn object_with_an_apply_order_finding_is_not_listed_again_in_the_text_report() {
+fn text_report_omits_an_object_from_the_affected_list_if_it_has_an_apply_order_finding() {
     let vpc = "resource \"aws_vpc\" \"v\" {}\n";
     let group = indoc! {r#"
         resource "aws_security_group" "g" {
@@ -131,7 +133,7 @@ fn object_with_an_apply_order_finding_is_not_listed_again_in_the_text_report() {
 }
 
 #[test]
-fn new_secret_value_lists_only_the_stacks_that_read_that_secret() {
+fn new_secret_value_is_listed_as_affecting_only_the_stacks_that_read_that_secret() {
     let secret = indoc! {r#"
         resource "aws_secretsmanager_secret" "db" { name = "shop-db" }
         resource "aws_secretsmanager_secret_version" "db" {
@@ -143,6 +145,7 @@ fn new_secret_value_lists_only_the_stacks_that_read_that_secret() {
     // Stack `c` reads another secret, so it must not be listed.
     let other_reader = reader.replace("shop-db", "bank-db");
     let repository = Repository::new(&[("a", secret), ("b", reader), ("c", &other_reader)]);
+    // Change the secret's value by renaming its JSON key.
     repository.edit("a/main.tf", "endpoint", "url");
     let expected = [
         "stack `a` updates `aws_secretsmanager_secret.db`, which stack `b` uses (edited: \

@@ -1,7 +1,7 @@
 //! Simulates two people who edit, apply and merge in random order, each with their own clone and
 //! language server. The three stacks only contain buckets and data sources that read them.
 //!
-//! After every step, the only test, at the end of this file, asserts two things for each person.
+//! The only test is at the end of this file. After every step, it asserts two things per person.
 //! Their long-running language server shows the same diagnostics as a freshly started one, and none
 //! of its quick fixes would undo a colleague's work in the *tip*, the latest commit of
 //! `origin/main`.
@@ -103,6 +103,7 @@ impl Person {
             random.pick(&["resource", "data"]),
             &format!("shop-{}", random.below(6)),
         );
+        // The block to insert into a random stack, if any.
         let added = match random.below(4) {
             // Half of the edits remove a block, and two in three of those paste it back somewhere.
             0 | 1 if !source.is_empty() => {
@@ -137,6 +138,7 @@ impl Person {
         self.clone
             .git("merge --no-ff --no-commit --strategy=ours origin/main");
         for ((own, base), tip) in self.documents.iter_mut().zip(base).zip(tip) {
+            // Drop the blocks that the tip deleted, and append those that it added.
             own.retain(|it| tip.contains(it) || !base.contains(it));
             let added = Vec::from_iter(
                 tip.into_iter()
@@ -149,6 +151,7 @@ impl Person {
 
     /// Caches a state with these blocks, and notifies the server.
     fn cache_state(&mut self, stack: usize, blocks: &[Block]) {
+        // Only a data source's address starts with its keyword.
         let addresses = Vec::from_iter(blocks.iter().map(|Block { keyword, name }| {
             format!("{keyword}.aws_s3_bucket.{name}").replace("resource.", "")
         }));
@@ -185,6 +188,7 @@ impl Person {
         let [base, tip] = self.read_base_and_tip();
         let changed_only_in_tip =
             &list_differences(&base, &tip) - &list_differences(&base, &self.documents);
+        // Leave out the changes that haven't been deployed yet.
         let protected = &changed_only_in_tip - &list_differences(&tip, deployed);
         let fix_target = Regex::new(r"(?:from|to) += aws_s3_bucket\.(shop-\d)").unwrap();
         for stack in STACKS.into_iter().filter(|_| !protected.is_empty()) {
@@ -225,11 +229,12 @@ fn list_differences(old: &Configuration, new: &Configuration) -> BTreeSet<String
 }
 
 #[test]
-fn running_server_matches_a_fresh_one_and_its_fixes_never_undo_merged_work() {
+fn random_edits_and_merges_never_cause_stale_diagnostics_or_fixes_that_undo_merged_work() {
     let (mut behind_findings, mut protected_buckets) = (0, 0);
     // `full_or` picks its first argument if the slow tests are enabled.
     for seed in 0..tools::full_or(2, 1) {
         let random = &mut Random(seed);
+        // The blocks that each stack last applied. At first, each stack manages one bucket.
         let mut deployed = [0, 1, 2].map(|it| vec![Block::new("resource", &format!("shop-{it}"))]);
         let texts = deployed.each_ref().map(|it| render(it));
         let origin = Repository::new(&[0, 1, 2].map(|it| (STACKS[it], &*texts[it])));
@@ -238,9 +243,13 @@ fn running_server_matches_a_fresh_one_and_its_fixes_never_undo_merged_work() {
         let mut people = [(); 2].map(|()| Person::new(&origin));
         for step in 0..tools::full_or(30, 8) {
             let who = random.below(2);
-            // Every step starts with an edit. `type` leaves it unsaved, `commit` and `apply` commit
-            // it, and the rest also merge `origin/main`. `release` is listed twice to make it
-            // likelier.
+            // Every step makes a random edit, followed by one of these actions:
+            // - `type` leaves the edit unsaved.
+            // - `commit` commits it.
+            // - `apply` commits it, and deploys one stack from the unmerged branch.
+            // - `merge` commits it, and merges `origin/main` into the branch.
+            // - `push` merges, and pushes the result to `main`.
+            // - `release` pushes, and deploys every stack. It's listed twice to make it likelier.
             let action = random.pick(&[
                 "type", "commit", "apply", "merge", "push", "release", "release",
             ]);
@@ -255,8 +264,6 @@ fn running_server_matches_a_fresh_one_and_its_fixes_never_undo_merged_work() {
             if matches!(action, "push" | "release") {
                 person.clone.git("push origin HEAD:main");
             }
-            // `apply` deploys one stack from an unmerged branch, and `release` deploys all of
-            // `main`.
             let applied = match action {
                 "apply" => vec![random.below(3)],
                 "release" => vec![0, 1, 2],

@@ -1,6 +1,8 @@
 //! Tests that a report lists the edits that couldn't be checked, for example because a name is
 //! unknown or a module isn't downloaded, but leaves out limitations that are unrelated to the
-//! change. In this file, "listed" means listed as not checked.
+//! change. In this file, "listed" means listed as not checked. A variable file that no stack is
+//! known to use is a common cause, so two tests also cover how `gantrycd-ls init` assigns such
+//! files to stacks.
 //!
 //! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
 //! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333. `TOPIC`
@@ -34,8 +36,9 @@ pub(super) fn list_unchecked(repository: &Repository) -> Vec<String> {
         .collect()
 }
 
-/// Tries each edit to `file` separately. An edit is given as the old text, the new text, and the
-/// subject that the report should list as not checked, if any.
+/// Tries each edit to `file` separately. An edit is `(old, new, subject)`, and replaces `old` with
+/// `new`. `subject` is the address or path that the report must list as not checked, or `None` if
+/// it must list nothing.
 fn assert_listed(repository: &Repository, file: &str, edits: &[(&str, &str, Option<&str>)]) {
     for (old, new, expected) in edits {
         repository.edit(file, old, new);
@@ -52,7 +55,7 @@ fn assert_listed(repository: &Repository, file: &str, edits: &[(&str, &str, Opti
 }
 
 #[test]
-fn deletions_and_replacements_are_listed_by_name_and_other_edits_are_counted() {
+fn report_names_unchecked_deletions_and_replacements_but_only_counts_other_unchecked_edits() {
     let queue = |name: &str| {
         formatdoc! {r#"
             resource "aws_sqs_queue" "{name}" {{
@@ -153,7 +156,7 @@ fn removing_a_for_each_key_is_not_described_as_deleting_the_whole_resource() {
 }
 
 #[test]
-fn unassigned_backend_file_prompts_a_next_step_when_edited_but_not_when_added() {
+fn backend_config_file_of_no_known_stack_gets_setup_advice_when_edited_but_not_when_added() {
     let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     let report = || repository.run("check --since=HEAD").out;
     // No `gantrycd.hcl` says which stack uses this file, so its effect is unknown.
@@ -166,7 +169,7 @@ fn unassigned_backend_file_prompts_a_next_step_when_edited_but_not_when_added() 
 }
 
 #[test]
-fn listed_replacement_names_only_the_arguments_that_force_it() {
+fn unchecked_replacement_is_described_with_only_the_arguments_that_force_it() {
     let subnet = |number: u8| {
         formatdoc! {r#"
             resource "aws_subnet" "main" {{
@@ -183,7 +186,7 @@ fn listed_replacement_names_only_the_arguments_that_force_it() {
 }
 
 #[test]
-fn a_lock_file_is_not_mistaken_for_a_file_that_a_resource_reads() {
+fn terraform_lock_file_is_not_mistaken_for_a_file_that_a_resource_reads() {
     let image = indoc! {r#"
         variable "directory" {}
         resource "docker_image" "app" {
@@ -194,7 +197,7 @@ fn a_lock_file_is_not_mistaken_for_a_file_that_a_resource_reads() {
     repository.write("a/.terraform.lock.hcl", "# upgraded\n");
     assert_eq!(list_unchecked(&repository), NOTHING);
 
-    // The path's directory is unknown, so the image may read this file.
+    // The directory in the `filesha1` call is unknown, so the image may read this file.
     repository.write("a/main.go", "package main\n");
     assert_contains_but_not(
         &list_unchecked(&repository).concat(),
@@ -226,6 +229,7 @@ fn an_unreadable_file_in_another_stack_is_not_mentioned_for_a_harmless_edit() {
             }}
         "#}
     };
+    // Stack `b` has a syntax error, and the edit to `a` only changes a retention period.
     let repository = Repository::new(&[("a", &logs(7)), ("b", "resource {")]);
     repository.write("a/main.tf", logs(14));
     let report = |options| repository.run(&format!("check --since=HEAD{options}")).out;
@@ -256,6 +260,7 @@ fn new_caller_of_an_edited_module_is_listed_as_adding_rather_than_replacing() {
     let repository = Repository::new(&[("a", call), ("b", "")]);
     repository.write("m/main.tf", topic_named_by("x"));
     repository.commit();
+    // The change names the module's topic after another variable, and adds a call in stack `b`.
     repository.write("m/main.tf", topic_named_by("y"));
     repository.write("b/main.tf", call);
     let report = repository.run("check --since=HEAD").out;
@@ -318,7 +323,7 @@ fn only_edits_that_could_not_be_checked_are_listed() {
 }
 
 #[test]
-fn import_of_a_generated_id_is_listed_until_the_other_stacks_have_state() {
+fn import_of_a_vpc_id_is_listed_as_not_checked_until_the_other_stacks_have_state() {
     let repository = Repository::new(&[("a", TOPIC), ("b", CALL)]);
     let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
     repository.import_state("a", &[("aws_sns_topic.sales", topic)]);
@@ -342,7 +347,7 @@ fn import_of_a_generated_id_is_listed_until_the_other_stacks_have_state() {
 }
 
 #[test]
-fn an_import_is_listed_if_a_missing_module_may_manage_the_object() {
+fn import_is_listed_as_not_checked_if_an_undownloaded_module_may_manage_the_object() {
     let import = indoc! {r#"
         import {
           to = aws_s3_bucket.logs
@@ -371,7 +376,7 @@ fn an_import_is_listed_if_a_missing_module_may_manage_the_object() {
 }
 
 #[test]
-fn added_or_deleted_default_provider_is_listed_if_it_may_change_the_account() {
+fn added_or_deleted_provider_block_is_listed_as_not_checked_if_it_may_change_the_aws_account() {
     let with_profile = indoc! {r#"
         provider "aws" {
           profile = "prod"
@@ -383,6 +388,7 @@ fn added_or_deleted_default_provider_is_listed_if_it_may_change_the_account() {
           max_retries = 3
         }
     "#};
+    // Each case is a provider block, the stack's other code, and whether the block is listed.
     for (provider, code, is_listed) in [
         (with_profile, TOPIC, true),
         (with_profile, CALL, true),
@@ -408,8 +414,9 @@ fn added_or_deleted_default_provider_is_listed_if_it_may_change_the_account() {
 }
 
 #[test]
-fn edit_to_a_block_with_an_unknown_for_each_is_listed() {
-    // gantrycd-ls can't evaluate `convert`, so the instances are unknown.
+fn edit_to_a_block_with_an_unknown_for_each_is_listed_as_not_checked() {
+    // The bucket is named `each.key`. gantrycd-ls can't evaluate `convert`, so the keys of its
+    // `for_each` are unknown.
     let bucket = BUCKET.replace(
         "\"shop-logs\"",
         "each.key\n  for_each = convert([\"shop-logs\"], set(string))",
@@ -427,7 +434,7 @@ fn edit_to_a_block_with_an_unknown_for_each_is_listed() {
 }
 
 #[test]
-fn deleted_output_is_listed_if_a_dependency_path_cannot_be_resolved() {
+fn deleted_output_is_listed_as_not_checked_if_a_terragrunt_dependency_path_is_unknown() {
     // Each case is the body of a Terragrunt `dependency` block whose path we can't evaluate, and
     // the way to refer to that dependency.
     for (body, reference) in [
@@ -452,6 +459,7 @@ fn deleted_output_is_listed_if_a_dependency_path_cannot_be_resolved() {
             "#},
         );
         repository.commit();
+        // Rename the output `arn` to `id`.
         repository.edit("a/main.tf", "arn", "id");
         assert_eq!(
             list_unchecked(&repository),
@@ -470,7 +478,7 @@ fn with_applied_reader() -> Repository {
 }
 
 #[test]
-fn changed_provider_region_is_no_longer_listed_once_it_is_committed() {
+fn changed_provider_region_is_listed_as_not_checked_until_it_is_committed() {
     let repository = with_applied_reader();
     let setup = repository.read("a/setup.tf");
     repository.write("a/setup.tf", setup.replace("eu-west-1", "eu-west-2"));
@@ -508,7 +516,7 @@ fn removed_block_without_lifecycle_is_reported_as_possibly_destroying() {
 }
 
 #[test]
-fn edit_is_listed_only_if_it_can_change_an_unknown_name_or_count() {
+fn edit_is_listed_as_not_checked_only_if_it_can_change_an_unknown_bucket_name_or_instance_count() {
     // The bucket's `count` and name and the module's `for_each` are all unknown. `local.loop`
     // refers to itself, which must not send the comparison into a loop.
     let code = indoc! {r#"
@@ -569,7 +577,8 @@ fn edit_is_listed_only_if_it_can_change_an_unknown_name_or_count() {
 }
 
 #[test]
-fn new_resource_is_listed_only_if_another_stack_could_manage_the_same_object() {
+fn new_resource_or_provider_edit_is_listed_as_not_checked_only_if_it_could_cause_a_duplicate() {
+    // Each of the first edits replaces the `# new` placeholder with new blocks.
     let repository = Repository::new(&[(
         "a",
         indoc! {r#"
@@ -624,7 +633,7 @@ fn new_resource_is_listed_only_if_another_stack_could_manage_the_same_object() {
 }
 
 #[test]
-fn edits_that_depend_on_an_unknown_backend_key_are_listed() {
+fn edits_that_depend_on_an_unknown_backend_key_are_listed_as_not_checked() {
     let reader = indoc! {r#"
         data "terraform_remote_state" "net" {
           backend = "s3"
@@ -637,8 +646,8 @@ fn edits_that_depend_on_an_unknown_backend_key_are_listed() {
         output "spare" { value = 2 }
     "#};
     let repository = Repository::new(&[("net", outputs), ("app", reader)]);
-    // Move the key of stack `net` to a file that we can't link to it, so `app` may or may not be
-    // reading that stack.
+    // Move the backend key of stack `net` to a file that no stack is known to use, so `app` may or
+    // may not be reading `net`.
     repository.edit("net/setup.tf", r#"key    = "net""#, "");
     repository.write("backends/prod.tfbackend", "key = \"network\"\n");
     repository.commit();
@@ -673,7 +682,7 @@ fn edits_that_depend_on_an_unknown_backend_key_are_listed() {
 }
 
 #[test]
-fn unknown_terragrunt_input_is_listed_only_if_it_is_edited() {
+fn unknown_terragrunt_input_is_listed_as_not_checked_only_if_it_is_edited() {
     let code = indoc! {r#"
         variable "name" {}
         variable "title" {}
@@ -692,6 +701,7 @@ fn unknown_terragrunt_input_is_listed_only_if_it_is_edited() {
     "#};
     repository.write("a/terragrunt.hcl", unit);
     repository.commit();
+    // Only the first edit changes the unknown input, `name`.
     let edits = [
         ("whoami", "hostname", Some("aws_sns_topic.t")),
         ("Sales", "Orders", None),
@@ -700,14 +710,16 @@ fn unknown_terragrunt_input_is_listed_only_if_it_is_edited() {
 }
 
 #[test]
-fn edit_to_a_variable_file_is_listed_until_gantrycd_init_assigns_it_to_a_stack() {
+fn tfvars_edit_is_listed_as_not_checked_until_gantrycd_init_assigns_the_file_to_a_stack() {
     const FILE: &str = "a/envs/prod.tfvars";
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     let repository = Repository::new(&[("a", &topic), ("b", TOPIC_LOOKUP)]);
     repository.write(FILE, "name = \"sales\"\n");
     repository.commit();
+    // Adding a comment to the file changes no value.
     assert_listed(&repository, FILE, &[("name ", "# a comment\nname", None)]);
 
+    // Changing the value is listed in every format, but doesn't fail the check.
     repository.edit(FILE, "sales", "orders");
     let checked = repository.run("check --since=HEAD --fail-on=information");
     assert_eq!(checked.code, Some(0));
@@ -742,16 +754,17 @@ fn edit_to_a_variable_file_is_listed_until_gantrycd_init_assigns_it_to_a_stack()
 }
 
 #[test]
-fn shared_variable_file_edit_is_listed_for_a_stack_that_may_also_use_it() {
+fn edit_to_one_stacks_tfvars_file_is_listed_as_not_checked_if_another_stack_may_use_it_too() {
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
     let repository = Repository::new(&[("a", &topic), ("b", "variable \"name\" {}\n")]);
-    // The settings assign the file to stack `b`. If it's outside that directory, stack `a` may use
-    // it too. No stack declares `size`, so editing that never matters.
+    // `gantrycd.hcl` assigns the file to stack `b`. If the file is outside the directory of `b`,
+    // stack `a` may use it too.
     for (file, subject) in [("b/prod.tfvars", None), ("prod.tfvars", Some("var.name"))] {
         repository.write(file, "name = \"sales\"\nsize = 1\n");
         let settings = format!("stack \"b\" {{ var_files = [\"../{file}\"] }}\n");
         repository.write("gantrycd.hcl", settings);
         repository.commit();
+        // Edit `name`, and then `size`, which no stack declares.
         let edits = [("sales", "orders", subject), ("1", "2", None)];
         assert_listed(&repository, file, &edits);
     }
@@ -759,6 +772,7 @@ fn shared_variable_file_edit_is_listed_for_a_stack_that_may_also_use_it() {
 
 #[test]
 fn gantrycd_init_does_not_assign_ambiguous_or_example_variable_files() {
+    // The stack has either two competing files, or one that is only an example.
     for files in [&["dev", "prod"][..], &["prod.example"]] {
         let repository = Repository::new(&[("a", "variable \"name\" {}\n")]);
         for name in files {
@@ -771,7 +785,7 @@ fn gantrycd_init_does_not_assign_ambiguous_or_example_variable_files() {
 }
 
 #[test]
-fn new_topic_is_listed_if_a_partly_unknown_name_in_another_stack_could_match() {
+fn new_topic_is_listed_as_not_checked_if_a_partly_unknown_name_in_another_stack_could_match() {
     // This name starts with `s`, so it could be `sales` but not `orders`.
     let other = TOPIC.replace(r#"= "sales""#, r#"= "s${var.rest}""#) + "variable \"rest\" {}\n";
     let repository = Repository::new(&[("a", "# new\n"), ("b", &other)]);
@@ -787,7 +801,7 @@ fn new_topic_is_listed_if_a_partly_unknown_name_in_another_stack_could_match() {
 }
 
 #[test]
-fn edit_to_a_disabled_block_is_listed_if_a_variable_file_may_enable_it() {
+fn edit_to_a_disabled_block_is_listed_as_not_checked_if_a_variable_file_may_enable_it() {
     let topic = TOPIC.replace("  name", "  count = var.is_on ? 1 : 0\n  name");
     let code = format!("variable \"is_on\" {{ default = false }}\n{topic}");
     let repository = Repository::new(&[("a", &code), ("b", TOPIC_LOOKUP)]);

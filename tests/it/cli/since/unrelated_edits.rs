@@ -35,7 +35,8 @@ fn with_cluster(entry: &str) -> Repository {
           value = aws_subnet.a.id
         }
     "#};
-    // Keep only the `terraform_remote_state` block.
+    // `remote_state` returns a `terraform_remote_state` block named `other`, followed by an output.
+    // Keep only the first block.
     let state = remote_state("net");
     let (data_source, _) = state.split_once("output \"").unwrap();
     let lifecycle = ignoring(entry);
@@ -69,9 +70,10 @@ fn import_cluster_states(repository: &Repository) {
 }
 
 #[test]
-fn ignore_changes_downgrades_the_finding_only_if_it_covers_the_subnet_ids() {
+fn replacing_a_used_subnet_warns_unless_the_consumer_has_ignore_changes_on_its_subnet_ids() {
     const BROKEN: &[&str] = &["warning breaks-reader net"];
     const POSSIBLE: &[&str] = &["information breaks-reader net"];
+    // Each case is the cluster's `ignore_changes` entry, and the findings without and with state.
     for (entry, without_state, with_state) in [
         ("", BROKEN, BROKEN),
         ("vpc_config[0].public_access_cidrs", BROKEN, BROKEN),
@@ -120,6 +122,7 @@ fn ignore_changes_hides_edits_to_the_ignored_attribute_but_not_to_its_siblings()
             repository.edit("a/main.tf", old, "other");
             [repository.new_findings(), list_unchecked(&repository)].concat()
         };
+        // Editing `shop` is reported in the same way with and without the entry.
         assert_ne!(report_edit("", "shop"), NOTHING);
         assert_eq!(
             report_edit(entry, "shop"),
@@ -142,6 +145,7 @@ fn tag_added_by_another_stack_conflicts_unless_ignore_changes_covers_it() {
         }}
     "#};
     // Stack `b` adds the tag `Cluster` to the VPC of stack `a`, whose next apply would remove it.
+    // Each case is the VPC's `ignore_changes` entry, and whether the stacks conflict.
     for (entry, conflicts) in [
         ("", true),
         (r#"tags["Owner"]"#, true),
@@ -193,6 +197,7 @@ fn harmless_edit_to_an_earlier_resource_does_not_hide_an_unchecked_edit() {
     repository.edit("a/main.tf", "= var.key", "= var.new_key");
     let alone = list_unchecked(&repository);
     assert!(alone.concat().contains("`aws_db_instance.orders`"));
+    // Also change the log group's retention, which is harmless.
     repository.edit("a/main.tf", "= 7", "= 14");
     assert_eq!(list_unchecked(&repository), alone);
 }
@@ -226,7 +231,7 @@ fn new_stack_with_an_empty_state_is_checked_as_part_of_the_change() {
 }
 
 #[test]
-fn new_stack_is_checked_even_if_it_reuses_the_directory_of_a_moved_one() {
+fn unchecked_edits_of_a_new_stack_are_listed_even_if_it_reuses_a_moved_stacks_directory() {
     let repository = Repository::new(&[("a", TOPIC)]);
     // The old stack keeps the backend key `a`, and the new one gets a key of its own.
     repository.rename("a", "b");

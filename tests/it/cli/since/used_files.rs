@@ -1,11 +1,13 @@
-//! Tests that a breaking change fails the check no matter which file causes it, including files
-//! that are generated or ignored by Git, and that a path argument selects the stacks that use it.
+//! Tests that a breaking change can't slip past `check` or `affected`, whichever file causes it.
+//! They cover data files, files that Git ignores or doesn't track, path arguments, baselines, and
+//! stacks that are only affected through another stack.
 //!
 //! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
-//! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333.
-//! `remote_state(KEY)` reads the output `id` of the stack with that backend key. `findings` runs
-//! `check` with the given arguments, and `new_findings` runs `check --since=HEAD`. Findings are
-//! written as `SEVERITY CODE STACK`.
+//! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333. `TOPIC`
+//! declares the SNS topic `sales`, `TOPIC_LOOKUP` reads it, and `BUCKET` declares the bucket
+//! `shop-logs`. `remote_state(KEY)` reads the output `id` of the stack with that backend key.
+//! `findings` runs `check` with the given arguments, and `new_findings` runs `check --since=HEAD`.
+//! Findings are written as `SEVERITY CODE STACK`.
 
 use indoc::{formatdoc, indoc};
 
@@ -35,7 +37,7 @@ fn with_topic_named(name: &str, rest: &str, files: &[(&str, &str)]) -> Repositor
 }
 
 #[test]
-fn passing_a_file_or_its_parent_directory_selects_the_stacks_that_read_it() {
+fn path_argument_selects_the_stacks_that_read_that_file_or_a_file_in_that_directory() {
     // Each case is the topic's name expression, more code for stack `a`, and the path and contents
     // of the file that the name comes from.
     for (name, rest, path, text) in [
@@ -71,8 +73,9 @@ fn passing_a_file_or_its_parent_directory_selects_the_stacks_that_read_it() {
 }
 
 #[test]
-fn file_that_only_an_output_reads_is_compared_with_its_base_version() {
+fn breaking_edit_to_a_yaml_file_that_an_output_reads_is_reported_as_new_until_it_is_committed() {
     let owner = r#"output "id" { value = yamldecode(file("net.yaml")) }"#;
+    // Stack `b` reads the key `vpc` of that output.
     let reader = remote_state("a").replace("outputs.id", "outputs.id.vpc");
     let repository = Repository::new(&[("a", owner), ("b", &reader)]);
     repository.write("a/net.yaml", "vpc: x");
@@ -160,8 +163,8 @@ fn baselined_warning_is_reported_again_when_it_becomes_an_error() {
     );
     assert_eq!(repository.new_findings(), BREAKS_READER);
 
-    // Baselines from older releases don't record which findings were uncertain, so they suppress
-    // the error too.
+    // A baseline records its uncertain findings in `unproven`. Older releases didn't write that
+    // field, so their baselines suppress the error too.
     let mut older: Value = repository.read("warning.json").parse().unwrap();
     older["conflicts"]
         .as_object_mut()
@@ -178,7 +181,7 @@ fn baselined_warning_is_reported_again_when_it_becomes_an_error() {
 }
 
 #[test]
-fn checking_a_path_reports_the_dependency_problems_that_it_causes() {
+fn checking_one_path_reports_the_broken_remote_state_or_dependency_cycle_that_it_causes() {
     let owner = r#"output "id" { value = 1 }"#;
     let repository = Repository::new(&[("a", owner), ("b", &remote_state("a")), ("c", "")]);
     let find =
@@ -212,7 +215,7 @@ fn apply_order_follows_dependencies_through_an_unchanged_stack() {
 }
 
 #[test]
-fn affected_dependents_include_the_consumer_of_a_deleted_block() {
+fn affected_with_the_dependents_flag_lists_the_consumer_of_a_deleted_bucket() {
     // This object is in `shop-logs`, the bucket that `BUCKET` declares.
     let consumer = indoc! {r#"
         resource "aws_s3_object" "a" {
@@ -221,6 +224,7 @@ fn affected_dependents_include_the_consumer_of_a_deleted_block() {
     "#};
     let repository = Repository::new(&[("a", BUCKET), ("b", consumer), ("c", TOPIC)]);
     let arguments = ["affected", "--since", "HEAD", "--dependents"];
+    // Delete the bucket's block, and then the whole stack.
     repository.write("a/main.tf", "");
     assert_eq!(run(repository.root(), &arguments).out, "a\nb\n");
     repository.delete_directory("a");

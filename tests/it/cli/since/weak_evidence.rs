@@ -2,16 +2,18 @@
 //!
 //! `Repository::new` commits each stack's `main.tf`, and later edits are the change under test.
 //! `TOPIC` declares the SNS topic `sales`, and `TOPIC_LOOKUP` is a data source that reads it.
-//! Findings are written as `SEVERITY CODE`, followed by their stack if they have one.
+//! `BUCKET` declares an S3 bucket. Findings are written as `SEVERITY CODE`, followed by their stack
+//! if they have one.
 
 use indoc::{formatdoc, indoc};
 
 use super::*;
 
 #[test]
-fn editor_warns_about_a_deleted_topic_only_if_the_consumer_uses_its_profile() {
+fn editor_warns_about_a_deleted_topic_only_if_the_consumer_uses_the_same_aws_profile() {
     // Both `dev` and `prod` have the topic, and no account ID is known. Only the consumer's AWS
-    // profile suggests which one it reads, and the change deletes the one in `dev`.
+    // profile suggests which topic it reads, and the change deletes the one in `dev`. Each case is
+    // the consumer's profile, and whether the editor warns.
     for (profile, is_warning) in [("prod", false), ("dev", true)] {
         let repository =
             Repository::new(&[("dev", TOPIC), ("prod", TOPIC), ("reader", TOPIC_LOOKUP)]);
@@ -77,7 +79,7 @@ fn terragrunt_unit_is_treated_as_deleted_only_if_its_stack_file_was_fully_read()
 }
 
 #[test]
-fn parameter_in_a_new_stack_is_treated_as_moved_only_if_its_name_could_match() {
+fn ssm_parameter_in_a_new_stack_is_treated_as_moved_only_if_its_name_could_match_the_deleted_one() {
     let parameter = |name: &str| {
         formatdoc! {r#"
             variable "env" {{}}
@@ -86,7 +88,8 @@ fn parameter_in_a_new_stack_is_treated_as_moved_only_if_its_name_could_match() {
             }}
         "#}
     };
-    // Only the second name could evaluate to `/old/token`, which makes it a possible move.
+    // Each case is the new parameter's name and the number of findings. Only the second name could
+    // evaluate to `/old/token`, which makes it a possible move.
     for (name, findings) in [("/new/${var.env}/token", 0), ("/${var.env}/token", 1)] {
         let repository = Repository::new(&[(
             "old",
@@ -106,7 +109,8 @@ fn deleting_a_dns_record_breaks_a_health_check_but_not_a_certificate() {
           type = "A"
         }
     "#};
-    // A certificate merely names its domain, whereas a health check needs it to resolve.
+    // A certificate merely names its domain, whereas a health check needs it to resolve. Each case
+    // ends with the number of findings.
     for (resource_type, argument, findings) in [
         ("aws_acm_certificate", "domain_name", 0),
         ("aws_route53_health_check", "fqdn", 1),

@@ -1,6 +1,6 @@
 //! Tests that comparing with a base revision does no unnecessary work, using the counters from
-//! `check --stats`. The `plans` counter is the number of times that gantrycd-ls predicted a stack's
-//! next apply, and doesn't involve running Terraform.
+//! `check --stats`. The `plans` counter is the number of times that gantrycd-ls analyzed a stack to
+//! predict its next apply. Such a *plan* doesn't involve running Terraform.
 //!
 //! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
 //! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333. `TOPIC`
@@ -19,7 +19,7 @@ fn read_counter(repository: &Repository, name: &str) -> u64 {
 }
 
 #[test]
-fn gitignored_variable_file_costs_at_most_one_extra_plan_per_terragrunt_unit() {
+fn gitignored_variable_file_causes_at_most_one_extra_analysis_of_each_terragrunt_unit() {
     const UNITS: u64 = 20;
     // Builds units that take their account ID from `secret.tfvars`, and makes a harmless edit to
     // two of them. `gitignore` is the contents of `.gitignore`.
@@ -60,7 +60,8 @@ fn gitignored_variable_file_costs_at_most_one_extra_plan_per_terragrunt_unit() {
         }
         repository
     };
-    // Git has no earlier version of an ignored file, so the base is analyzed again without it.
+    // Git has no earlier version of an ignored file, so the base revision is analyzed a second
+    // time, without that file.
     let with_ignored = create("secret.tfvars\n");
     let extra_plans = read_counter(&with_ignored, "plans") - read_counter(&create(""), "plans");
     assert!((1..=UNITS).contains(&extra_plans), "{extra_plans}");
@@ -73,7 +74,7 @@ fn gitignored_variable_file_costs_at_most_one_extra_plan_per_terragrunt_unit() {
 }
 
 #[test]
-fn sources_of_unknown_arguments_are_traced_only_for_stacks_with_state() {
+fn evaluator_skips_tracing_what_unknown_arguments_refer_to_if_the_stack_has_no_state() {
     let code = indoc! {r#"
         variable "unset" {}
         locals {
@@ -98,7 +99,7 @@ fn sources_of_unknown_arguments_are_traced_only_for_stacks_with_state() {
 }
 
 #[test]
-fn saving_a_file_replans_nothing_even_if_the_branch_is_behind_main() {
+fn saving_a_file_reanalyzes_no_stack_even_if_the_branch_is_behind_main() {
     // The closure makes the commit on `origin/main` that the branch lacks.
     let repository =
         branch_behind_main(&[("a", TOPIC), ("b", TOPIC_LOOKUP), ("c", "")], |origin| {
@@ -113,6 +114,7 @@ fn saving_a_file_replans_nothing_even_if_the_branch_is_behind_main() {
             origin.write("c/main.tf", BUCKET);
         });
     let mut editor = TestEditor::start(repository.root());
+    // Rename the topic three times, and save repeatedly after each rename.
     let mut old = r#"= "sales""#;
     for new in [r#"= "orders""#, r#"= "returns""#, r#"= "invoices""#] {
         editor.replace("a/main.tf", old, new);
@@ -129,7 +131,7 @@ fn saving_a_file_replans_nothing_even_if_the_branch_is_behind_main() {
 }
 
 #[test]
-fn deleting_a_dns_record_does_not_replan_the_other_stacks_in_its_zone() {
+fn deleting_a_dns_record_does_not_reanalyze_the_other_stacks_in_its_zone() {
     // Returns the number of plans beyond the one that every stack needs.
     let extra_plans = |stacks: u64| {
         let repository = Repository::new(&[]);
@@ -151,7 +153,7 @@ fn deleting_a_dns_record_does_not_replan_the_other_stacks_in_its_zone() {
 }
 
 #[test]
-fn changed_output_costs_the_same_plans_however_many_tables_it_replaces() {
+fn changed_output_does_not_reanalyze_the_consumer_for_each_table_that_it_replaces() {
     let owner = indoc! {r#"
         locals { prefix = "old" }
         output "domain" { value = "${local.prefix}.example.com" }
@@ -168,6 +170,7 @@ fn changed_output_costs_the_same_plans_however_many_tables_it_replaces() {
           tags  = { Domain = data.terraform_remote_state.a.outputs.domain }
         }
     "#};
+    // Returns the number of plans when stack `b` has this many tables.
     let plans = |tables: &str| {
         let repository =
             Repository::new(&[("a", owner), ("b", &consumer.replace("TABLES", tables))]);
@@ -186,7 +189,7 @@ fn changed_output_costs_the_same_plans_however_many_tables_it_replaces() {
 }
 
 #[test]
-fn changed_parameter_costs_the_same_plans_however_many_tables_it_replaces() {
+fn changed_ssm_parameter_does_not_reanalyze_the_consumer_for_each_table_that_it_replaces() {
     let owner = indoc! {r#"
         resource "aws_ssm_parameter" "p" {
           for_each = toset(["domain", "prefix"])
@@ -203,6 +206,7 @@ fn changed_parameter_costs_the_same_plans_however_many_tables_it_replaces() {
           name  = "${data.aws_ssm_parameter.prefix.insecure_value}-${count.index}"
         }
     "#};
+    // Returns the number of plans when stack `b` has this many tables.
     let plans = |tables: &str| {
         let repository =
             Repository::new(&[("a", owner), ("b", &consumer.replace("TABLES", tables))]);
@@ -218,7 +222,7 @@ fn changed_parameter_costs_the_same_plans_however_many_tables_it_replaces() {
 /// The stack is planned once for the base revision and once for the change. Since it has no state,
 /// the change is then planned again, against the state that applying the base would have produced.
 #[test]
-fn deleting_an_unused_object_costs_exactly_three_plans() {
+fn deleting_an_unused_topic_analyzes_its_stack_exactly_three_times() {
     let repository = Repository::new(&[("a", TOPIC)]);
     repository.write("a/main.tf", "");
     assert_eq!(read_counter(&repository, "plans"), 3);

@@ -45,7 +45,7 @@ fn list_stacks(repository: &Repository) -> String {
 }
 
 #[test]
-fn declared_workspace_is_evaluated_with_its_own_name_and_variable_file() {
+fn terraform_workspace_declared_in_gantrycd_hcl_is_evaluated_with_its_own_name_and_tfvars_file() {
     // The topics only collide if `a@prod` uses its workspace name and `prod.tfvars`.
     for settings in [WORKSPACE_LIST, WORKSPACE_LABEL] {
         assert_eq!(
@@ -56,7 +56,7 @@ fn declared_workspace_is_evaluated_with_its_own_name_and_variable_file() {
             ]
         );
     }
-    // A glob configures existing workspaces, but doesn't declare any.
+    // The label `**@prod` is a glob, which configures existing workspaces but doesn't declare any.
     let with_glob = with_workspaces("resource", &WORKSPACE_LABEL.replace("a@", "**@"));
     assert_eq!(list_stacks(&with_glob), "a b");
     assert_eq!(with_glob.run("check").code, Some(0));
@@ -75,6 +75,7 @@ fn edit_breaks_only_the_consumers_of_the_affected_workspace() {
 
 #[test]
 fn status_hides_the_default_workspace_only_if_it_is_empty_and_undeclared() {
+    // Each case is `gantrycd.hcl`, and the stacks that `status` shows.
     for (settings, stacks) in [
         // A label adds a workspace, but doesn't rule out others.
         (WORKSPACE_LABEL, "a a@prod b"),
@@ -92,9 +93,9 @@ fn status_hides_the_default_workspace_only_if_it_is_empty_and_undeclared() {
 }
 
 #[test]
-fn duplicate_in_stacks_with_one_backend_key_is_found_once_workspaces_are_declared() {
+fn duplicate_in_stacks_sharing_a_backend_key_is_found_once_terraform_workspaces_are_declared() {
     let repository = Repository::new(&[("a", TOPIC), ("b", BUCKET)]);
-    // With the same backend key, the stacks seem to share a state.
+    // Give stack `b` the backend key of `a`, so that they seem to share a state.
     repository.edit("b/setup.tf", "\"b\"", "\"a\"");
     repository.commit();
     assert!(repository.run("check").out.contains("set `workspaces`"));
