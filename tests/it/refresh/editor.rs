@@ -1,9 +1,9 @@
-//! Tests for the language server's `gantrycd.refresh` command, which fetches state: its progress
-//! reports, cancellation and messages, and that no secrets leak.
+//! Tests for fetching state from the language server, with its `gantrycd.refresh` command or on
+//! save: progress reports, cancellation, messages, and how the fetched state is then used.
 //!
-//! A `World` is a repository plus a fake `tofu` that prints each stack's state. Every stack's
-//! `main.tf` has an `s3` backend and `aws_s3_bucket.b`. `world.set_behavior` makes `tofu` fail,
-//! hang or print nothing for one stack.
+//! A `World` is a repository (`workspace`) plus a fake `tofu` that prints each stack's state and
+//! keeps its files in `outside`. Every stack's `main.tf` has an `s3` backend and `aws_s3_bucket.b`.
+//! `world.set_behavior` makes `tofu` fail, hang or print nothing for one stack.
 
 use std::fs;
 use std::time::Duration;
@@ -122,9 +122,10 @@ fn fetched_state_updates_hovers_and_diagnostics_immediately() {
         (&json!(2), &json!(false))
     );
     assert_eq!(result["failed"][0]["stack"], "c");
-    // Clients may match on `kind`, so it keeps its British spelling.
+    // Clients may match on `kind`, so it keeps the British spelling that it was released with.
     assert_eq!(result["failed"][0]["kind"], "not initialised");
 
+    // The hover and the diagnostics now use the fetched state.
     let hover = hover_bucket(&mut editor);
     assert!(hover.contains("Identity `arn:aws:s3:::shared`"), "{hover}");
     assert!(
@@ -142,6 +143,7 @@ fn fetched_state_updates_hovers_and_diagnostics_immediately() {
         );
     }
 
+    // The status shows cached state for `a`, but not for `c`.
     let stacks = list_stacks(&mut editor);
     let a = &stacks[0];
     assert_eq!(
@@ -280,11 +282,11 @@ fn states_are_refreshed_on_save_only_if_the_user_enables_it() {
 }
 
 #[test]
-fn unknown_command_or_stack_is_rejected_with_invalid_params() {
+fn execute_command_rejects_an_unknown_command_or_stack_but_accepts_omitted_arguments() {
     let world = World::new(&["a"]);
     let mut editor = start(&world, &json!(null));
     for (command, argument) in [
-        // A string must be a keyword such as `all`.
+        // `stacks` must be a list of existing stacks, or a keyword such as `all`.
         ("gantrycd.refresh", json!({ "stacks": "some" })),
         ("gantrycd.refresh", json!({ "stacks": ["nope"] })),
         ("gantrycd.nothing", json!(null)),
@@ -306,7 +308,7 @@ fn unknown_command_or_stack_is_rejected_with_invalid_params() {
 }
 
 #[test]
-fn stack_is_recorded_as_never_applied_only_after_fetching_all_workspaces() {
+fn stack_is_shown_as_never_applied_only_once_all_its_workspaces_are_known_to_be_empty() {
     let world = World::new(&["a"]);
     // `tofu` prints no state, and lists the Terraform workspaces `default` and `dev`.
     world.set_behavior("a", "nothing");
@@ -321,6 +323,7 @@ fn stack_is_recorded_as_never_applied_only_after_fetching_all_workspaces() {
     let message = result["failed"][0]["message"].as_str().unwrap();
     assert!(message.contains("the backend has `dev`"), "{message}");
     assert!(stack["never_applied"].is_null());
+    // Fetching all workspaces shows that `dev` has no state either.
     let (result, stack) = fetch(json!({ "workspaces": "all" }));
     assert_eq!(result["failed"], json!([]));
     assert!(stack["never_applied"]["checked_at"].is_u64(), "{stack}");

@@ -1,10 +1,10 @@
-//! Tests how `refresh` selects stacks and runs `tofu`, and what happens when that fails. Each
-//! failure must produce a clear message, preserve the cached state, leave no process running and
-//! not affect other stacks.
+//! Tests how `refresh` selects stacks, runs `tofu` and protects the cached state. Each failure must
+//! produce a clear message, preserve the cached state, leave no process running and not affect
+//! other stacks.
 //!
-//! A `World` is a repository plus a fake `tofu`, which prints a state with two resources for each
-//! stack. It lists the Terraform workspaces `default` and `dev`, unless a test rewrites the file
-//! `workspaces`. `bucket(ARN, SERIAL)` builds such a state.
+//! A `World` is a repository (`workspace`) plus a fake `tofu`, whose inputs are in `outside`. It
+//! lists the Terraform workspaces in the file `workspaces`, initially `default` and `dev`, and
+//! prints the state set by `world.state`. `bucket(ARN, SERIAL)` builds a state with two resources.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -18,7 +18,8 @@ use crate::refresh::{World, arn};
 
 #[test]
 fn each_tofu_failure_is_reported_and_affects_only_its_own_stack() {
-    // After one successful run, the fake `tofu` shows the behavior that each stack is named after.
+    // Pairs of a stack and its expected error. After one successful run, the fake `tofu` shows the
+    // behavior that each stack is named after.
     let failing = [
         // It ignores the signals that ask it to stop.
         ("deaf", "`tofu` timed out after 1 s and was stopped"),
@@ -79,15 +80,15 @@ fn each_tofu_failure_is_reported_and_affects_only_its_own_stack() {
     let hanging = ["deaf", "fork-and-hang", "hang"];
     let mut terminating = names.clone();
     terminating.retain(|name| !hanging.contains(name));
-    let second = world.run(&[&["refresh"], &terminating[..]].concat());
+    let exited = world.run(&[&["refresh"], &terminating[..]].concat());
     let settings = indoc! {"
         states {
           timeout_seconds = 1
         }
     "};
     world.workspace.write("gantrycd.hcl", settings);
-    let third = world.run(&[&["refresh"], &hanging[..]].concat());
-    assert_eq!((second.code, third.code), (Some(1), Some(1)));
+    let timed_out = world.run(&[&["refresh"], &hanging[..]].concat());
+    assert_eq!((exited.code, timed_out.code), (Some(1), Some(1)));
     let mut expected: Vec<_> = failing
         .iter()
         .map(|(name, message)| format!("{name}: {message}"))
@@ -96,16 +97,16 @@ fn each_tofu_failure_is_reported_and_affects_only_its_own_stack() {
     expected.push("good: 2 resources, serial 2".to_owned());
     expected.push("nothing: no state yet".to_owned());
     expected.sort();
-    let mut messages = [second.stack_messages(), third.stack_messages()].concat();
+    let mut messages = [exited.stack_messages(), timed_out.stack_messages()].concat();
     messages.sort();
     assert_eq!(messages, expected);
     assert_eq!(
-        second.out,
+        exited.out,
         "2 of 11 stacks refreshed, 1 without state yet, 8 failed (1 not initialized, 1 unreadable, \
          6 other)\n"
     );
     assert_eq!(
-        third.out,
+        timed_out.out,
         "0 of 3 stacks refreshed, 3 failed (3 timed out)\n"
     );
     let after: Vec<_> = failing.iter().map(|it| world.cached(it.0)).collect();
@@ -156,6 +157,7 @@ fn only_read_only_tofu_commands_are_run() {
         world.take_calls(),
         ["a|workspace list -no-color|default|1|0"]
     );
+    // An empty list of workspaces is an error too.
     world.outside.write("workspaces", "");
     let unlisted = world.run(&["refresh", "a", "--all-workspaces"]);
     assert_eq!(unlisted.code, Some(1));
@@ -203,7 +205,7 @@ fn missing_tofu_or_terraform_binary_is_reported() {
 }
 
 #[test]
-fn cached_state_is_readable_only_by_its_owner() {
+fn state_cache_is_private_to_its_owner_and_ignored_by_git() {
     let world = World::new(&["live/a"]);
     // The directory already exists and is world-readable.
     fs::create_dir_all(world.workspace.path(".gantrycd/state/live")).unwrap();
@@ -269,7 +271,7 @@ fn an_older_state_replaces_a_newer_one_only_with_force() {
 }
 
 #[test]
-fn stack_is_fetched_again_after_one_of_its_files_is_deleted() {
+fn refresh_treats_a_stack_as_changed_after_one_of_its_tf_files_is_deleted() {
     let world = World::new(&["a", "b"]);
     world.workspace.write("a/table.tf", "");
     world.run(&["refresh", "--all"]);
@@ -361,7 +363,7 @@ fn arguments_select_which_stacks_and_workspaces_are_fetched() {
 }
 
 #[test]
-fn without_a_selection_only_changed_stacks_are_fetched() {
+fn refresh_without_arguments_skips_stacks_that_are_unchanged_since_their_last_fetch() {
     let world = World::new(&["a", "b"]);
     world.run(&["refresh", "a"]);
     // These options are usage errors unless stacks are selected.
@@ -386,6 +388,7 @@ fn without_a_selection_only_changed_stacks_are_fetched() {
 fn cached_state_missing_from_the_backend_is_only_deleted_with_force() {
     let world = World::new(&["a"]);
     world.run(&["refresh", "a"]);
+    // The backend now has no state, and no other workspace that might contain it.
     world.set_behavior("a", "nothing");
     world.outside.write("workspaces", "* default\n");
     let run = world.run(&["refresh", "a"]);
@@ -399,6 +402,7 @@ fn cached_state_missing_from_the_backend_is_only_deleted_with_force() {
     let forced = world.run(&["refresh", "--force", "a"]);
     assert_eq!(forced.stack_messages(), ["a: no state yet"]);
     assert!(world.run(&["status"]).out.starts_with("a: never applied"));
+    // `export` lists the objects in the cached state, which no longer include the bucket.
     assert!(!world.run(&["export"]).out.contains(&arn("a")));
 }
 

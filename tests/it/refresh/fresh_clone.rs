@@ -1,6 +1,6 @@
-//! Tests for refreshing stacks in which `terraform init` hasn't been run, and directories that have
-//! more than one state. A directory `DIR` with a backend file `NAME.tfbackend` forms the stack
-//! `DIR@NAME`.
+//! Tests for refreshing stacks in which `terraform init` hasn't been run, for selecting stacks by
+//! path, and for directories that have more than one state. A directory `DIR` with a backend file
+//! `NAME.tfbackend` forms the stack `DIR@NAME`.
 //!
 //! The first two tests use real Terraform or OpenTofu and a mock `http` backend. The others use a
 //! `World`: a repository plus a fake `tofu`, which prints a state with two resources for each
@@ -17,13 +17,13 @@ use crate::refresh::{World, arn};
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn uninitialized_stacks_are_fetched_once_per_backend_file_without_writing() {
+fn state_of_each_tfbackend_file_is_fetched_without_initializing_the_stack_directory() {
     with_each_tool(refresh_fresh_clone);
 }
 
 fn refresh_fresh_clone(tool: Tool) {
     let (pipeline, clone, server) = (Example::empty(), Example::empty(), StateServer::start());
-    // Upload the states `web` and `prod` to the backend, but none for `dev`.
+    // From a separate checkout, upload the states `web` and `prod`, but none for `dev`.
     for name in ["web", "prod"] {
         pipeline.write(&format!("{name}/main.tf"), server.backend(name));
         push(tool, &pipeline, name, &bucket(&arn(name), 1));
@@ -43,7 +43,8 @@ fn refresh_fresh_clone(tool: Tool) {
             }
         "#},
     );
-    // `api` takes its backend arguments from one file per environment.
+    // `api` takes its backend arguments from one file per environment, which contains just the
+    // `NAME = VALUE` lines of a complete backend block.
     for name in ["dev", "prod"] {
         let backend = server.backend(name);
         let arguments: Vec<_> = backend.lines().filter(|it| it.contains('=')).collect();
@@ -140,19 +141,22 @@ fn record_init(world: &World, kind: &str, key: &str) {
 }
 
 #[test]
-fn tofu_init_runs_only_for_a_complete_backend_that_it_would_not_modify() {
-    // `recorded` is the key that the last `tofu init` used, and `option` is passed to `refresh`.
+fn refresh_runs_tofu_init_only_if_the_backend_is_fully_configured_and_safe_to_initialize() {
+    // Each case has the backend's type and `key` expression, the key that an earlier `tofu init`
+    // recorded, an option for `refresh`, and whether `refresh` should run `tofu init`.
     for (kind, key, recorded, option, runs_init) in [
-        // The files specify the location, and initializing `s3` has no side effects.
+        // The backend block specifies the location, and initializing `s3` has no side effects. An
+        // earlier `tofu init` with the same key makes no difference.
         ("s3", "\"k\"", None, None, true),
         ("s3", "\"k\"", Some("k"), None, true),
-        // The files don't specify the location: the key was overridden, is unknown or is empty, or
-        // the `address` is missing.
+        // The key was overridden with `-backend-config`.
         ("s3", "\"k\"", Some("passed to init"), None, false),
+        // The key is unknown or empty, which `--init` can't make up for.
         ("s3", "var.key", None, Some("--init"), false),
         ("s3", "\"\"", None, None, false),
+        // An `http` backend needs an `address`.
         ("http", "\"k\"", None, None, false),
-        // Initializing would create tables or an empty state, so the user has to allow it.
+        // Initializing would create tables or an empty state, so it requires `--init`.
         ("pg", "\"k\"", None, None, false),
         ("gcs", "\"k\"", None, None, false),
         ("gcs", "\"k\"", None, Some("--init"), true),
@@ -191,7 +195,7 @@ fn tofu_init_runs_only_for_a_complete_backend_that_it_would_not_modify() {
 }
 
 #[test]
-fn only_the_backend_file_used_by_the_last_tofu_init_is_fetched_from_gcs() {
+fn gcs_state_is_only_fetched_for_the_tfbackend_file_that_the_last_tofu_init_used() {
     let world = world_with_backend("gcs", "\"\"");
     world.workspace.write("a/dev.tfbackend", "key = \"dev\"\n");
     world
@@ -218,8 +222,9 @@ fn only_the_backend_file_used_by_the_last_tofu_init_is_fetched_from_gcs() {
 }
 
 #[test]
-fn a_path_selects_the_stacks_below_it() {
+fn refresh_with_a_directory_argument_fetches_the_stacks_below_it() {
     let world = World::new(&["live/a", "live/a/inner", "live/b", "lively"]);
+    // Returns the names of the stacks that were fetched, separated by spaces.
     let refreshed = |arguments: &[&str]| {
         let messages = world
             .run(&[&["refresh"], arguments].concat())

@@ -1,4 +1,5 @@
-//! Tests for `import-state`, which caches state obtained some other way, such as from a colleague.
+//! Tests for `import-state`, which caches state obtained without `refresh`, such as from a
+//! colleague, and for the cached state that a renamed stack leaves behind.
 //!
 //! `World::new` creates stacks with an `s3` backend and a fake `tofu`. `bucket(arn, serial)` builds
 //! a state with two resources, that bucket and a queue, and `arn(stack)` is the ARN of a stack's
@@ -137,6 +138,7 @@ fn importing_invalid_state_fails_and_leaves_the_cache_unchanged() {
         (r#"{"a": b}"#, "invalid JSON: "),
         ("{}", "not a state"),
         (r#"{"version": 3}"#, "state format 3 is too old"),
+        // Our own cache format isn't Terraform state.
         (&cached_state, "not a state"),
         (
             &bucket(&arn("a"), 2).to_string(),
@@ -252,7 +254,8 @@ fn renamed_stack_is_not_reported_as_a_duplicate_of_its_old_name() {
     let state = bucket("arn:aws:s3:::shop", 1).to_string();
     assert_eq!(import_from_stdin(&world, "old", &state).code, Some(0));
     // The cached state of `old` stays behind. It must cause no finding, either before or after the
-    // same state is imported for `new`.
+    // same state is imported for `new`. `data-loss` is excluded because the state's queue isn't in
+    // the configuration.
     std::fs::rename(world.workspace.path("old"), world.workspace.path("new")).unwrap();
     assert_eq!(
         world.run(&["check", "--quiet", "--exclude=data-loss"]).out,
@@ -266,7 +269,7 @@ fn renamed_stack_is_not_reported_as_a_duplicate_of_its_old_name() {
 }
 
 #[test]
-fn refresh_suggests_deleting_leftover_state_unless_another_stack_took_it_over() {
+fn refresh_suggests_deleting_the_cached_state_of_a_removed_stack_but_not_of_a_renamed_one() {
     for (new_lineage, new_bucket, suggests_deletion) in [
         // `new` has the state that `old` had, so the stack was only renamed.
         ("first", "arn:aws:s3:::shop", false),

@@ -149,7 +149,7 @@ fn no_state_is_fetched_without_consent() {
 }
 
 #[test]
-fn fetch_once_does_not_enable_background_polling() {
+fn choosing_fetch_once_in_the_prompt_does_not_enable_background_state_polling() {
     let fixture = Fixture::new();
     fixture.answer_prompt("Fetch once");
     fixture.assert_cached_serial("b", 1);
@@ -192,7 +192,7 @@ fn all_state_is_fetched_at_startup_and_open_stacks_are_polled_more_often() {
 }
 
 #[test]
-fn polling_skips_new_buckets_new_credentials_and_backends_that_need_tofu() {
+fn background_state_polling_skips_backends_that_the_user_has_not_consented_to() {
     let fixture = Fixture::new();
     fixture.answer_prompt("Fetch and keep current");
     // The consent only covers the backends as they were. Now `b` uses other credentials, `c` uses
@@ -202,6 +202,7 @@ fn polling_skips_new_buckets_new_credentials_and_backends_that_need_tofu() {
         "b/main.tf",
         backend.replace(r#"access_key = "dummy""#, r#"access_key = "other""#),
     );
+    // `c` has the key `b`, but in the S3 bucket `stranger` instead of `states`.
     workspace.write("c/main.tf", backend.replace("\"states\"", "\"stranger\""));
     workspace.write(
         "d/main.tf",

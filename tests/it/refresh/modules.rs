@@ -153,10 +153,11 @@ impl Fixture {
 
     /// Writes the applied stack `reader`, whose data source reads the bucket `extra`. Destroying
     /// that bucket in another stack therefore causes a `breaks-reader` finding.
-    fn reader(&self) {
+    fn add_bucket_reader(&self) {
         let text = "data \"aws_s3_bucket\" \"b\" { bucket = \"extra\" }\n";
         self.workspace.write("reader/main.tf", text);
-        // Turn the bucket into a data source, and give this state a lineage of its own.
+        // Change the resource's `mode` from `managed` to `data`, and the state's `lineage` from
+        // `owner` to `reader`.
         let state = state(&[("", "extra")]).replace("managed", "data");
         (self.workspace).write("reader/terraform.tfstate", state.replace("owner", "reader"));
     }
@@ -208,7 +209,7 @@ fn call(source: &str, arguments: &str) -> String {
 }
 
 /// Builds a state from pairs of a module address (empty for the root module) and the name of the
-/// bucket in that module.
+/// bucket in that module. The state has serial 1 and the lineage `owner`.
 fn state(buckets: &[(&str, &str)]) -> String {
     let resources = buckets.iter().map(|(module, name)| {
         let attributes =

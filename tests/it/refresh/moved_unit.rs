@@ -11,7 +11,7 @@ use gantrycd_support::{git, tools};
 
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn moved_unit_is_reported_until_its_state_is_pushed_to_the_new_address() {
+fn moved_terragrunt_unit_fails_check_until_its_state_is_migrated() {
     let units = AppliedUnits::create();
     let terragrunt =
         |unit: &str, arguments: &[&str]| tools::run(units.terragrunt(unit).args(arguments));
@@ -45,7 +45,8 @@ fn moved_unit_is_reported_until_its_state_is_pushed_to_the_new_address() {
         "{checked:?}"
     );
 
-    // Pull the state at the old path, and push it at the new one.
+    // Follow the help text: pull the state at the old path, and push it at the new one. The pulled
+    // state is kept in `.git`, where it doesn't show up as a change.
     git::run(units.workspace.root(), "mv live/web live/app");
     terragrunt("live/app", &["init", "-reconfigure"]);
     units
@@ -56,7 +57,7 @@ fn moved_unit_is_reported_until_its_state_is_pushed_to_the_new_address() {
     let pulled = units.workspace.path(".git/pulled");
     terragrunt("live/web", &["state", "push", pulled.to_str().unwrap()]);
 
-    // With this flag, `plan` only succeeds if there is nothing to create or change.
+    // With `-detailed-exitcode`, `plan` only succeeds if there is nothing to create or change.
     terragrunt("live/web", &["plan", "-detailed-exitcode"]);
     let checked = refresh_and_check();
     assert_eq!(checked.code, 0, "{checked:?}");

@@ -1,5 +1,6 @@
 //! Tests for stacks whose backend has no state, or only has state in other Terraform workspaces. If
-//! there is none at all, `refresh` caches a record that the stack was never applied.
+//! there is none at all, `refresh` caches a record that the stack was never applied. The later
+//! tests cover state that was cached before the backend's key changed or a workspace was deleted.
 //!
 //! Most tests use the fake `tofu` of a `World`, which lists the Terraform workspaces in the file
 //! `workspaces`, and prints `states/STACK.json` as a stack's state. `a@dev` is the workspace `dev`
@@ -25,6 +26,7 @@ fn stack_with_state_only_in_a_named_workspace_is_not_treated_as_never_applied() 
         // The stack `named` only has state in the workspace `prod`, and `new` has none at all.
         let states = StateBucket::start(vec![("env:/prod/named", state("prod", 1))]);
         let files = Example::empty();
+        // `isolated_command` uses this file as the tool's CLI configuration.
         files.write("tool.tfrc", "");
         for name in ["named", "new"] {
             files.write(&format!("{name}/main.tf"), states.backend(name));
@@ -77,7 +79,7 @@ fn never_applied() -> World {
 }
 
 #[test]
-fn never_applied_record_expires_after_max_age_days() {
+fn cached_never_applied_status_of_a_stack_expires_after_max_age_days() {
     let world = never_applied();
     assert_eq!(world.run(&REQUIRE_STATES).code, Some(0));
     let status = world.run(&["status"]).out;
@@ -88,6 +90,7 @@ fn never_applied_record_expires_after_max_age_days() {
     assert!(status["stacks"][0]["never_applied"]["checked_at"].is_u64());
 
     let mut record: Value = serde_json::from_slice(&world.cached("a").unwrap()).unwrap();
+    // The record names the location that had no state, as `s3:BUCKET/KEY`.
     assert_eq!(record["backend"]["address"], "s3:b/a");
     // The record uses format version 2, which older releases refuse to read.
     assert_eq!(record["version"], 2);
@@ -109,7 +112,7 @@ fn never_applied_record_expires_after_max_age_days() {
 }
 
 #[test]
-fn never_applied_record_is_ignored_if_the_key_changes_or_state_appears() {
+fn stack_is_no_longer_treated_as_never_applied_if_its_backend_key_changes_or_state_appears() {
     let world = never_applied();
     // The record says nothing about another key.
     set_key(&world, "other");
@@ -124,7 +127,7 @@ fn never_applied_record_is_ignored_if_the_key_changes_or_state_appears() {
     assert_eq!(world.run(&REQUIRE_STATES).code, Some(2));
     world.workspace.remove("a/terraform.tfstate");
 
-    // Once the stack is deleted, its record doesn't keep it in `status`.
+    // Once `a` is deleted and only `b` remains, the record doesn't keep `a` in `status`.
     world.workspace.write("b/main.tf", "provider \"aws\" {}\n");
     world.workspace.remove("a/main.tf");
     assert!(!world.run(&["status"]).out.contains("a: "));
@@ -137,8 +140,9 @@ fn never_applied_record_is_ignored_if_the_key_changes_or_state_appears() {
 }
 
 #[test]
-fn changed_backend_key_requires_force_only_if_the_new_key_has_no_state() {
+fn refresh_after_a_backend_key_change_requires_force_only_if_the_new_key_has_no_state() {
     let world = never_applied();
+    // Apply the stack, and cache its state under the original key.
     world.state("a", &bucket(&arn("a"), 5));
     world.run(&["refresh", "a"]);
 
@@ -164,7 +168,7 @@ fn changed_backend_key_requires_force_only_if_the_new_key_has_no_state() {
 }
 
 #[test]
-fn correcting_a_key_copied_from_another_stack_does_not_require_force() {
+fn refresh_does_not_require_force_after_fixing_a_backend_key_copied_from_another_stack() {
     let world = World::new(&["a", "b"]);
     world.outside.write("workspaces", "* default\n");
     // `a` uses the same key as `b` by mistake, so it caches the state of `b`.

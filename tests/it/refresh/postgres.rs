@@ -87,7 +87,8 @@ fn refresh_pg_backend(tool: Tool) {
             .env("GANTRYCD_LS_NO_CACHE", "1");
         run_binary(&mut command)
     };
-    // The serials aren't the ones passed to `bucket`, because `state push` assigns new ones.
+    // `bucket(ARN, SERIAL)` built these states with two resources each. The serials differ from its
+    // arguments because `state push` assigns new ones.
     let refreshed = run(&["refresh", "--all", "--all-workspaces"], &connection);
     assert_eq!(
         refreshed.stack_messages(),

@@ -1,5 +1,8 @@
 //! Tests the security boundaries of `refresh`: what a repository, a backend or the environment can
 //! and can't make it do.
+//!
+//! The first two tests run real OpenTofu against a mock backend. The others use a `World`: a
+//! repository (`workspace`) plus a fake `tofu`, whose files are in `outside`.
 
 use std::fs;
 
@@ -14,7 +17,7 @@ use crate::refresh::{World, run_binary};
 /// `status` must never do so.
 #[test]
 #[ignore = "needs OpenTofu"]
-fn only_refresh_lets_tofu_run_an_external_key_provider() {
+fn external_encryption_key_provider_is_run_by_refresh_but_not_by_check_or_status() {
     Tool::OpenTofu.require();
     let (world, server) = (Example::empty(), ReadOnlyServer::start(|_, _, _| None));
     // The key provider creates the file `a/ran`, which shows whether it was run.
@@ -41,7 +44,7 @@ fn only_refresh_lets_tofu_run_an_external_key_provider() {
 /// repository names. It then falls back to `tofu`, which has no such safeguard.
 #[test]
 #[ignore = "needs OpenTofu"]
-fn falling_back_to_tofu_warns_about_endpoints_and_profiles_from_the_repository() {
+fn refresh_warns_that_tofu_will_use_an_s3_endpoint_or_aws_profile_set_by_the_repository() {
     Tool::OpenTofu.require();
     let (world, bucket) = (
         Example::empty(),
@@ -55,7 +58,8 @@ fn falling_back_to_tofu_warns_about_endpoints_and_profiles_from_the_repository()
     fs::write(&login, format!(": > '{}'\necho '{keys}'\n", ran.display())).unwrap();
     let process = format!("credential_process = /bin/sh '{}'", login.display());
     fs::write(&config, format!("[profile p]\n{process}\n")).unwrap();
-    // Runs `refresh` with `arguments` replacing the backend's access keys, and returns its stderr.
+    // Runs `refresh` and returns its stderr. The `s3` backend block names the mock's endpoint, and
+    // has `arguments` instead of its usual `access_key` and `secret_key`.
     let refresh = |arguments: &str, variables: &[(&str, &str)]| {
         let backend = bucket.backend("a").replace(r#"access_key = "dummy""#, "");
         world.write(

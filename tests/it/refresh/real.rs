@@ -1,7 +1,8 @@
 //! Tests `refresh` on the `local` and `http` backends with the real `terraform` and `tofu`.
 //!
 //! `stack_messages` returns the line that `refresh` prints for each stack, sorted by name.
-//! `spaces@dev` is the Terraform workspace `dev` of the stack `spaces`.
+//! `spaces@dev` is the Terraform workspace `dev` of the stack `spaces`. An `Example` is a temporary
+//! directory, and `bucket(ARN, SERIAL)` builds a state with that bucket and a queue.
 
 use std::fs;
 use std::path::Path;
@@ -22,10 +23,10 @@ const BUILT_IN_RESOURCE: &str = indoc! {r#"
 const BUCKET: &str = "resource \"aws_s3_bucket\" \"b\" {}\n";
 
 /// Runs `gantrycd-ls` with `tool` on the `PATH` and credentials for the `http` backend.
-pub(crate) fn run(tool: Tool, world: &Example, arguments: &[&str]) -> Run {
+pub(crate) fn run(tool: Tool, project: &Example, arguments: &[&str]) -> Run {
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     command
-        .current_dir(world.root())
+        .current_dir(project.root())
         .args(arguments)
         .stdin(std::process::Stdio::null())
         .env("PATH", tool.search_path())
@@ -41,8 +42,8 @@ fn run_tool(tool: Tool, directory: &Path, arguments: &[&str]) {
 }
 
 /// Initializes a stack if necessary, and uploads `state` with `state push`.
-pub(crate) fn push(tool: Tool, world: &Example, stack: &str, state: &serde_json::Value) {
-    let directory = world.path(stack);
+pub(crate) fn push(tool: Tool, project: &Example, stack: &str, state: &serde_json::Value) {
+    let directory = project.path(stack);
     if !directory.join(".terraform").exists() {
         run_tool(tool, &directory, &["init", "-input=false"]);
     }
@@ -61,8 +62,8 @@ fn local_backend_is_fetched_from_a_custom_path_and_from_all_workspaces() {
 /// Uses three stacks: `named` sets a custom state path, `spaces` has several Terraform workspaces,
 /// and `new` has never been initialized.
 fn refresh_local_backend(tool: Tool) {
-    let world = Example::empty();
-    world.write("gantrycd.hcl", "");
+    let project = Example::empty();
+    project.write("gantrycd.hcl", "");
     let backend = indoc! {r#"
         terraform {
           backend "local" {
@@ -70,8 +71,8 @@ fn refresh_local_backend(tool: Tool) {
           }
         }
     "#};
-    world.write("named/main.tf", format!("{backend}{BUILT_IN_RESOURCE}"));
-    world.write(
+    project.write("named/main.tf", format!("{backend}{BUILT_IN_RESOURCE}"));
+    project.write(
         "spaces/main.tf",
         formatdoc! {r#"
             terraform {{
@@ -81,11 +82,11 @@ fn refresh_local_backend(tool: Tool) {
     );
     for stack in ["named", "spaces"] {
         let apply = ["apply", "-auto-approve", "-input=false"];
-        run_tool(tool, &world.path(stack), &["init", "-input=false"]);
-        run_tool(tool, &world.path(stack), &apply);
+        run_tool(tool, &project.path(stack), &["init", "-input=false"]);
+        run_tool(tool, &project.path(stack), &apply);
     }
     for workspace in ["dev", "prod"] {
-        let directory = world.path("spaces");
+        let directory = project.path("spaces");
         run_tool(tool, &directory, &["workspace", "new", workspace]);
         run_tool(
             tool,
@@ -98,10 +99,10 @@ fn refresh_local_backend(tool: Tool) {
           backend "local" {{}}
         }}
         {BUCKET}"#};
-    world.write("new/main.tf", uninitialized);
+    project.write("new/main.tf", uninitialized);
 
     // `prod` is the selected workspace, but `refresh` still reads `default`.
-    let refreshed = run(tool, &world, &["refresh", "named", "spaces", "new"]);
+    let refreshed = run(tool, &project, &["refresh", "named", "spaces", "new"]);
     assert_eq!(refreshed.code, Some(1), "`new` should fail");
     let messages = refreshed.stack_messages();
     assert_eq!(messages[0], "named: 1 resource, serial 1");
@@ -114,7 +115,7 @@ fn refresh_local_backend(tool: Tool) {
         )),
         "{messages:#?}"
     );
-    let all = run(tool, &world, &["refresh", "spaces", "--all-workspaces"]);
+    let all = run(tool, &project, &["refresh", "spaces", "--all-workspaces"]);
     let fetched = |name: &str| format!("{name}: 1 resource, serial 1");
     assert_eq!(
         all.stack_messages(),
@@ -126,7 +127,7 @@ fn refresh_local_backend(tool: Tool) {
     );
     // The lineages differ, which shows that each workspace's own state was cached.
     let lineage = |name: &str| {
-        let cached = fs::read(world.path(&format!(".gantrycd/state/{name}.json"))).unwrap();
+        let cached = fs::read(project.path(&format!(".gantrycd/state/{name}.json"))).unwrap();
         let cached: serde_json::Value = serde_json::from_slice(&cached).unwrap();
         assert_eq!(cached["name"], *name);
         assert_eq!(cached["resources"][0]["address"], "terraform_data.d");
@@ -135,7 +136,7 @@ fn refresh_local_backend(tool: Tool) {
     let lineages = ["spaces", "spaces@dev", "spaces@prod"].map(lineage);
     assert!(lineages[0] != lineages[1] && lineages[1] != lineages[2]);
     // Asking for an unknown workspace fails, and doesn't create it.
-    let gone = run(tool, &world, &["refresh", "spaces@nope"]);
+    let gone = run(tool, &project, &["refresh", "spaces@nope"]);
     assert_eq!(
         gone.stack_messages(),
         [
@@ -143,7 +144,7 @@ fn refresh_local_backend(tool: Tool) {
              and `prod`"
         ]
     );
-    assert!(!world.path("spaces/terraform.tfstate.d/nope").exists());
+    assert!(!project.path("spaces/terraform.tfstate.d/nope").exists());
 }
 
 #[test]
@@ -155,36 +156,37 @@ fn http_backend_is_fetched_while_locked_but_not_with_a_wrong_password() {
 /// Uses four stacks: `a` and `b` manage the same bucket, `applied` is really applied, and `empty`
 /// has no state.
 fn refresh_http_backend(tool: Tool) {
-    let (world, server) = (Example::empty(), StateServer::start());
-    world.write("gantrycd.hcl", "");
+    let (project, server) = (Example::empty(), StateServer::start());
+    project.write("gantrycd.hcl", "");
     for stack in ["a", "b", "applied", "empty"] {
         let resources = if stack == "applied" {
             BUILT_IN_RESOURCE
         } else {
             ""
         };
-        world.write(
+        project.write(
             &format!("{stack}/main.tf"),
             server.backend(stack) + resources,
         );
     }
     for stack in ["a", "b"] {
-        push(tool, &world, stack, &bucket("arn:aws:s3:::shared", 4));
+        push(tool, &project, stack, &bucket("arn:aws:s3:::shared", 4));
         // Add the resource only now, so that `terraform init` doesn't download its provider. `state
         // pull` doesn't need the provider.
-        world.write(&format!("{stack}/main.tf"), server.backend(stack) + BUCKET);
+        project.write(&format!("{stack}/main.tf"), server.backend(stack) + BUCKET);
     }
     for stack in ["applied", "empty"] {
-        run_tool(tool, &world.path(stack), &["init", "-input=false"]);
+        run_tool(tool, &project.path(stack), &["init", "-input=false"]);
     }
     let apply = ["apply", "-auto-approve", "-input=false"];
-    run_tool(tool, &world.path("applied"), &apply);
+    run_tool(tool, &project.path("applied"), &apply);
     // Discard the requests made so far.
     server.requests();
 
     // A lock doesn't prevent reading.
     server.lock("b");
-    let refreshed = run(tool, &world, &["refresh", "--all", "--all-workspaces"]);
+    // `state push` assigned new serials, so they all start at 1.
+    let refreshed = run(tool, &project, &["refresh", "--all", "--all-workspaces"]);
     assert_eq!(
         refreshed.stack_messages(),
         [
@@ -206,20 +208,20 @@ fn refresh_http_backend(tool: Tool) {
         "{requests:?}"
     );
 
-    let checked = run(tool, &world, &["check"]);
+    let checked = run(tool, &project, &["check"]);
     let duplicate = "This bucket is also managed by stack `b`";
     assert!(checked.out.contains(duplicate), "{}", checked.out);
-    let status = run(tool, &world, &["status"]);
+    let status = run(tool, &project, &["status"]);
     let line = "a: .gantrycd/state/a.json, serial 1, cached less than a minute ago";
     assert!(status.out.lines().any(|it| it == line), "{}", status.out);
     // This panics if any file contains a secret from the state.
-    let scanned_files = scan_for_secrets(world.root());
+    let scanned_files = scan_for_secrets(project.root());
     assert!(scanned_files > 8);
 
     // A wrong password is reported as missing credentials.
     let mut wrong_password = std::process::Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     wrong_password
-        .current_dir(world.root())
+        .current_dir(project.root())
         .args(["refresh", "a"]);
     wrong_password
         .env("PATH", tool.search_path())

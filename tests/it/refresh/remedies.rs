@@ -5,8 +5,9 @@
 //! opens a project with a gap, and has a simulated [`User`] follow the advice, which must shrink
 //! the gap. The test then verifies that no remedy in the source code was left out.
 //!
-//! In the strings below, a `#- PATH` line starts a new file. `user.import` caches state for a
-//! stack, and `a@dev` is the Terraform workspace `dev` of stack `a`.
+//! In the strings below, `#- PATH` starts a new file. It can directly follow a placeholder, as in
+//! `{BUCKET}#- b/main.tf`, because those values end with a newline. `user.import` caches state for
+//! a stack, and `a@dev` is the Terraform workspace `dev` of stack `a`.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -227,6 +228,7 @@ fn fix_missing_state(user: &mut User) {
     user.run_command("gantrycd-ls init");
 
     // The backend's `bucket` is in a separate file, which `gantrycd-ls init` finds.
+    // `partial` is an `s3` backend block without that argument.
     let partial = user.bucket.backend("a").replace(r#"bucket = "states""#, "");
     user.open(&formatdoc! {r#"
         #- a/main.tf
@@ -262,6 +264,7 @@ fn fix_missing_state(user: &mut User) {
         #- a/main.tf
         {BUCKET}"});
     user.follow("Atmos", |user, _| user.import("a@dev", &logs_state()));
+    // The same advice applies to a workspace that is declared but has no state yet.
     user.write("#- gantrycd.hcl\nstack \"a@prod\" {}\n");
     user.follow("Atmos", |user, _| user.import("a@prod", &logs_state()));
 
@@ -305,7 +308,8 @@ fn fix_missing_state(user: &mut User) {
 
 /// Follows the remedies for modules and files that are missing, unreadable or not part of a stack.
 fn fix_missing_files(user: &mut User) {
-    // A remote module is missing, and so is one whose path leads into `.terraform`.
+    // The remote module `lib` is missing. So is `logs`, whose path leads into the copy of `lib` in
+    // `.terraform`, which only `terraform get` creates.
     let url = user.publish(
         "lib",
         &formatdoc! {"
@@ -525,7 +529,8 @@ fn fix_unknown_values(user: &mut User) {
     user.open_stack(&format!("variable \"v\" {{}}\n{provider}{QUEUE}"));
     user.follow_by_writing("unknown values (var.v): set", settings);
 
-    // The value is in a variable file that Terraform doesn't load by itself.
+    // The value is in a variable file that Terraform doesn't load by itself, which
+    // `gantrycd-ls init` adds to a new `gantrycd.hcl`.
     user.open_stack(&formatdoc! {r#"
         variable "v" {{}}
         {provider}{QUEUE}#- a/common.tfvars
@@ -558,7 +563,7 @@ fn fix_unknown_values(user: &mut User) {
         {provider}{QUEUE}"#});
     user.follow_by_writing("may override (var.v): set", settings);
 
-    // The bucket's name can't be evaluated, but a saved plan shows it.
+    // The bucket's name is `uuid()`, which can't be evaluated, but a saved plan shows it.
     user.open_stack(&BUCKET.replace("\"logs\"", "uuid()"));
     user.import("a", &logs_state());
     user.follow("(stack `a`): check a saved plan", |user, _| {
@@ -595,6 +600,7 @@ fn fix_unknown_values(user: &mut User) {
         "#- b/terraform.tfvars\nv = \"{}\"\n",
     );
 
+    // Builds a state whose only resource is `resource_type.r`.
     let state_with_instance = |lineage, resource_type, instance| {
         let mut state = empty_state(lineage);
         state["resources"] = json!([{
@@ -603,7 +609,7 @@ fn fix_unknown_values(user: &mut User) {
         }]);
         state
     };
-    // A bucket policy in `b` names its bucket in a sensitive attribute.
+    // A bucket policy in `b` refers to the bucket `logs` of `a`, but in a sensitive attribute.
     let policy = format!("{AWS_ACCOUNT}resource \"aws_s3_bucket_policy\" \"r\" {{}}\n");
     let mut instance = json!({ "attributes": { "bucket": "logs" } });
     instance["sensitive_attributes"] = json!([[{ "type": "get_attr", "value": "bucket" }]]);
@@ -671,7 +677,7 @@ fn read_remedies() -> Vec<Regex> {
 
 #[test]
 #[ignore = "needs Terraform"]
-fn following_each_suggested_remedy_leaves_less_unchecked() {
+fn following_the_advice_in_the_check_summary_reduces_what_is_left_unchecked() {
     Tool::Terraform.require();
     let groups: [fn(&mut User); 5] = [
         fix_missing_state,

@@ -62,7 +62,7 @@ fn configuration(resource_type: &str) -> String {
 }
 
 #[test]
-fn the_schema_of_an_installed_provider_overrides_the_bundled_table() {
+fn installed_provider_schema_overrides_the_bundled_list_of_taggable_types() {
     // Each resource type has a stack of the same name.
     let types = ["aws_kms_alias", "aws_iam_role", "aws_new_group"];
     let world = World::new(&types);

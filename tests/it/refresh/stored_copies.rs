@@ -3,7 +3,7 @@
 //!
 //! The backend is the fake `tofu` of a `World`, which lists the Terraform workspaces in the file
 //! `workspaces`, and prints `states/a.json` as the state of stack `a`. `bucket(arn, serial)` builds
-//! a state with one bucket, whose lineage is derived from the ARN.
+//! a state that contains this bucket, and derives its lineage from the ARN.
 
 use std::fs;
 
@@ -38,7 +38,7 @@ fn expect_outdated(world: &World, stack: &str) {
 }
 
 #[test]
-fn cached_state_that_the_backend_contradicts_is_kept_but_marked_outdated() {
+fn cached_state_is_kept_but_marked_outdated_if_remote_state_is_older_unrelated_or_gone() {
     let world = refreshed();
     let mut other_lineage = bucket(&arn("other"), 9);
     other_lineage["lineage"] = json!("another");
@@ -132,6 +132,7 @@ fn cached_state_with_a_wrong_checksum_is_rejected_and_fetched_again() {
     let stored = world.workspace.read(CACHED_STATE);
     let mut emptied: Value = stored.parse().unwrap();
     emptied["resources"] = json!([]);
+    // Without updating the checksum, change the bucket's ARN or remove all resources.
     let other_arn = stored.replace(":::a\"", ":::z\"");
     for damaged in [other_arn, emptied.to_string()] {
         world.workspace.write(CACHED_STATE, damaged);

@@ -79,7 +79,8 @@ fn renamed_output_is_reported_after_refresh_and_really_breaks_terragrunt_plan() 
     units
         .workspace
         .write("live/network/shown.txt", plan.split_once('\n').unwrap().1);
-    // Restore the output, so that only the saved plan shows the breaking change.
+    // Restore the output, so that only the saved plan shows the breaking change. `--plan` takes
+    // `STACK=FILE`, and `.` is the working directory, `live/network`.
     let edited = units.workspace.read(module);
     units.workspace.write(
         module,
@@ -115,12 +116,13 @@ fn all_workspaces_flag_succeeds_on_a_backend_without_workspaces() {
 /// that in exactly the cases in which `terragrunt apply` fails.
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn mocked_output_is_reported_missing_only_if_terragrunt_apply_fails() {
+fn dependency_output_with_a_mock_is_reported_missing_only_if_terragrunt_apply_would_fail() {
     let units = AppliedUnits::refreshed();
     let (path, mock) = (
         "live/app/terragrunt.hcl",
         r#"mock_outputs = { other = "m" }"#,
     );
+    // The unit's `terragrunt.hcl`, changed to read the output `other` instead of `vpc_id`.
     let original = units
         .workspace
         .read(path)
@@ -183,7 +185,8 @@ fn module_in_the_terragrunt_cache_is_used_until_its_version_changes() {
     // Terragrunt's cache still has a copy of the deleted file, which must be ignored.
     workspace.remove("live/network/own.tf");
     assert_eq!(findings(&check()), BROKEN_READER);
-    // The cached module is of the wrong version now, so its outputs are unknown.
+    // Change the source's `ref` to `network/v2`. The cached module now has the wrong version, so
+    // its outputs are unknown.
     workspace.write(path, workspace.read(path).replace("/v1", "/v2"));
     assert_eq!(findings(&check()), [""; 0]);
     let text = run_binary(units.gantrycd_ls("").arg("check")).out;
@@ -242,7 +245,7 @@ fn terragrunt_older_than_0_87_is_refused() {
 }
 
 #[test]
-fn terragrunt_output_is_accepted_only_if_it_has_exactly_one_complete_state() {
+fn stdout_of_terragrunt_state_pull_must_contain_exactly_one_complete_state() {
     // Each case has the script for `state pull`, and a fragment of what `refresh` should print.
     for (script, expected) in [
         // Text around the state, such as the output of hooks, is skipped.
@@ -254,7 +257,8 @@ fn terragrunt_output_is_accepted_only_if_it_has_exactly_one_complete_state() {
         (r#"echo '{"version": 1}'"#, "1 without state yet"),
         // The state is truncated.
         ("head -c 400 STATE", "1 unreadable"),
-        // There are two states with different lineages.
+        // There are two states, and `sed` changes the lineage of the second from `of ARN` to
+        // `from ARN`.
         ("cat STATE; sed s/of/from/ STATE", "1 unreadable"),
         // Terragrunt fails, and the failure is classified as "other".
         ("echo 'ERROR run terragrunt init' >&2; exit 1", "1 other"),
@@ -270,9 +274,10 @@ fn terragrunt_output_is_accepted_only_if_it_has_exactly_one_complete_state() {
 }
 
 #[test]
-fn unit_whose_backend_would_create_empty_state_is_only_fetched_with_init_flag() {
+fn fetching_a_unit_requires_the_init_flag_if_initializing_its_backend_creates_state() {
     let world = with_fake_terragrunt("v1.0.0", "cat STATE");
-    // Terragrunt initializes the backend, and initializing `kubernetes` creates empty state.
+    // Change the unit's backend from `s3` to `kubernetes`. Terragrunt always initializes the
+    // backend, which for `kubernetes` creates empty state.
     let path = "a/terragrunt.hcl";
     world
         .workspace

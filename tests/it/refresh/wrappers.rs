@@ -1,12 +1,14 @@
 //! Tests that state can't leak to disk through log files, or through the wrappers that CI setup
 //! actions install around Terraform and OpenTofu.
+//!
+//! A `World` is a repository plus a fake `tofu`, which is `bin/tofu` in the directory `outside`.
 
 use std::fs;
 
 use crate::refresh::World;
 
 #[test]
-fn ci_wrapper_cannot_copy_state_to_github_step_files_or_logs() {
+fn tofu_wrapper_script_cannot_leak_state_to_github_actions_files_or_terraform_logs() {
     let world = World::new(&["a"]);
     // The fake `tofu` appends the state to every file that the variables below point to. `refresh`
     // must redirect or unset them all, so that the file `leak` stays empty.
@@ -30,7 +32,7 @@ fn ci_wrapper_cannot_copy_state_to_github_step_files_or_logs() {
 }
 
 #[test]
-fn setup_action_wrapper_is_bypassed_in_favor_of_the_real_binary() {
+fn refresh_runs_the_real_tofu_instead_of_the_wrapper_installed_by_setup_opentofu() {
     let world = World::new(&["a"]);
     // Like the `setup-opentofu` action, move the working program to `tofu-bin` and put a wrapper in
     // its place. This wrapper always fails, so a successful refresh can't have run it.

@@ -40,7 +40,7 @@ const QUEUE_WITH_COMMON_TAGS: &str = indoc! {r#"
 "#};
 
 #[test]
-fn tag_keys_are_snippets_if_the_editor_supports_them() {
+fn tag_keys_are_completed_as_snippets_if_the_editor_supports_snippets() {
     let example = Example::copy();
     let item = json!({ "snippetSupport": true, "insertReplaceSupport": true });
     let mut editor = TestEditor::builder(example.root())
@@ -49,8 +49,8 @@ fn tag_keys_are_snippets_if_the_editor_supports_them() {
     let triggers = &editor.server_capabilities["completionProvider"]["triggerCharacters"];
     assert_eq!(*triggers, json!(["\"", ":", "-", "."]));
 
-    // Positions are in UTF-16 code units, so `gan` spans columns 24 to 27 although `é😀` takes six
-    // bytes.
+    // The cursor is on line 4, counting from zero. Columns are in UTF-16 code units, so `gan` spans
+    // 24 to 27 although `é😀` takes six bytes.
     let text = format!("{QUEUE_WITH_COMMON_TAGS}locals {{\n  common = {{ \"é😀\" = 1, gan$0tr");
     let found = complete(&mut editor, &text);
     assert_eq!(
@@ -79,7 +79,7 @@ fn tag_keys_are_snippets_if_the_editor_supports_them() {
 }
 
 #[test]
-fn tag_keys_are_plain_text_if_the_editor_does_not_support_snippets() {
+fn tag_keys_are_completed_as_plain_text_if_the_editor_does_not_support_snippets() {
     let example = Example::copy();
     let mut editor = TestEditor::start(example.root());
     let text = formatdoc! {"
@@ -118,7 +118,8 @@ fn realms_are_completed_with_the_number_of_stacks_that_use_them() {
     let edit =
         json!({ "range": editor.range_at(FILE, "\"$0loc$0"), "newText": "localstack-alice\"" });
     assert_eq!(only["textEdit"], edit);
-    // An unsaved change that gives `emulators/bob` the same realm is included in the count.
+    // An unsaved edit changes the realm of `emulators/bob` from `localstack/bob` to the same one,
+    // which is included in the count.
     let providers = example.read("emulators/bob/providers.tf");
     let corrected = providers.replace("localstack/bob", "localstack-alice");
     editor.open_with("emulators/bob/providers.tf", &corrected);

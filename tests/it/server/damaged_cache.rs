@@ -70,7 +70,7 @@ fn workspace_is_reloaded_when_the_cache_is_damaged_and_state_has_changed() {
             let params = editor.params_at("a/main.tf", "r$0esource");
             editor.send_request("textDocument/hover", params);
         }
-        // The duplicate on line 1 shows that the new state of `a` was loaded.
+        // The duplicate on line 1 of `b` shows that the new state of `a` was loaded.
         assert_eq!(editor.problems("b/main.tf"), ["1 error duplicate-identity"]);
         assert_eq!(
             editor.take_log(),

@@ -74,7 +74,8 @@ fn complete_tag_key(editor: &mut TestEditor, file: &str) -> Vec<Value> {
     labels(editor.complete_at(file, r#""gantrycd:$0""#))
 }
 
-/// Returns [`QUEUE_AND_LOCAL`] with a realm tag. A realm that contains a space is malformed.
+/// Returns [`QUEUE_AND_LOCAL`] with a realm tag in the queue's `tags`. A realm that contains a
+/// space is malformed.
 fn with_realm(realm: &str) -> String {
     QUEUE_AND_LOCAL.replace("{}", &format!(r#"{{ "{REALM_KEY}" = "{realm}" }}"#))
 }
@@ -83,6 +84,7 @@ fn with_realm(realm: &str) -> String {
 fn editing_a_module_shared_by_300_stacks_does_not_delay_completion_or_hover() {
     let example = workspace(300);
     let mut editor = start_and_pause_planning(&example);
+    // Change the local `name` to `"new"`, which the hover on it must show.
     editor.replace(MODULE, "old", "new");
     let (hover, _) = editor.hover_at(MODULE, "n$0ame").unwrap();
     assert!(hover.contains("\"new\""));
@@ -93,7 +95,7 @@ fn editing_a_module_shared_by_300_stacks_does_not_delay_completion_or_hover() {
 }
 
 #[test]
-fn completion_findings_and_hover_are_available_before_the_first_analysis() {
+fn editor_features_respond_before_the_first_full_analysis_finishes() {
     let example = workspace(300);
     let state = r#"{"version": 4, "serial": 1, "lineage": "x", "resources": []}"#;
     example.write("s1/terraform.tfstate", state);
@@ -119,6 +121,7 @@ fn completion_findings_and_hover_are_available_before_the_first_analysis() {
     assert!(editor.problems(file).is_empty());
     editor.advance(Duration::from_millis(1));
     assert_eq!(editor.problems(file), ["2 error malformed-realm"]);
+    // The diagnostics are for the edited document, whose version is 2.
     assert_eq!(editor.diagnostics(file).version, Some(2));
     // This brings the total to 999 ms.
     editor.advance(Duration::from_millis(949));
@@ -129,7 +132,7 @@ fn completion_findings_and_hover_are_available_before_the_first_analysis() {
 }
 
 #[test]
-fn draft_hover_reflects_changes_on_disk_and_in_other_documents() {
+fn hover_reflects_changes_to_other_files_while_analysis_is_still_running() {
     let example = workspace(16);
     let other_file = "m/other.tf";
     let text = |value| {
@@ -156,7 +159,8 @@ fn draft_hover_reflects_changes_on_disk_and_in_other_documents() {
 #[test]
 fn realm_completion_does_not_offer_the_half_typed_value_itself() {
     let example = workspace(16);
-    // A realm is only offered if a resource with an identity uses it, so add an ID tag too.
+    // A realm is only offered if a resource with an identity uses it, so the queue's tags become
+    // `{ REALM_KEY = realm, ID_KEY = "id" }`.
     let with_id =
         |realm| with_realm(realm).replace("\" }", &format!("\", \"{ID_KEY}\" = \"id\" }}"));
     example.write(MODULE, with_id("li"));
@@ -170,13 +174,14 @@ fn realm_completion_does_not_offer_the_half_typed_value_itself() {
             "#},
     );
     let mut editor = start_and_pause_planning(&example);
-    // The last full analysis still has `li` as a realm in use, but only `live` may be offered.
+    // Extend the module's realm from `li` to `liv`. The last full analysis still has `li` as a
+    // realm in use, but only `live`, from the stack `other`, may be offered.
     editor.edit_at(MODULE, "\"li$0\"", "v");
     assert_eq!(labels(editor.complete_at(MODULE, "\"liv$0\"")), ["live"]);
 }
 
 #[test]
-fn draft_reports_the_new_finding_and_shifts_existing_ones() {
+fn edit_updates_diagnostics_and_their_positions_while_analysis_is_still_running() {
     let example = workspace(16);
     // Every stack that calls the module gives this queue the same identity, so it is a duplicate.
     let shared = formatdoc! {r#"
@@ -201,7 +206,7 @@ fn draft_reports_the_new_finding_and_shifts_existing_ones() {
 }
 
 #[test]
-fn first_findings_load_only_the_state_of_open_stacks() {
+fn diagnostics_before_the_first_full_analysis_load_only_the_state_of_open_stacks() {
     let example = workspace(30);
     let state = r#"{"version": 4, "serial": 1, "lineage": "x", "resources": []}"#;
     // Half of the stacks have local state, and the other half cached state. `s1` and `s2` also have

@@ -3,7 +3,7 @@
 //!
 //! The example has two duplicates. `emulators/alice` and `emulators/bob` manage the same KMS alias,
 //! and `live/account` and `live/legacy` the same bucket. In addition, the realm tag of `bob` is
-//! malformed, and that of `alice` doesn't reach its autoscaling group.
+//! malformed. `alice` sets its realm in `default_tags`, which don't apply to its autoscaling group.
 
 mod diagnostics;
 mod disk;

@@ -1,11 +1,15 @@
-//! Tests for the language server's background polling for newer state. Either an apply shows up in
-//! the editor, or the editor explains why that stack can't be kept current. A poll must never run a
-//! program.
+//! Tests for the language server's background *polls*, which periodically fetch newer state from
+//! the backends. Either an apply shows up in the editor, or the editor explains why that stack
+//! can't be kept current. A poll must never run a program.
 //!
-//! `aws::start` creates a mock S3 bucket with a state of serial 1 at each key. Raising a serial
-//! simulates an apply, and the key `env:/NAME/a` holds the Terraform workspace `a@NAME`.
-//! `keep_current` consents to fetching and polling, and returns the message that follows.
-//! `LOGGED_IN` is an environment with an access key, and `ENDPOINTS` one without.
+//! `aws::start` creates a mock S3 `bucket` with a state of serial 1 at each key, and a `gateway`
+//! proxy that records all requests. Raising a serial simulates an apply, and the key `env:/NAME/a`
+//! holds the Terraform workspace `a@NAME`. `LOGGED_IN` is an environment with an AWS access key,
+//! and `ENDPOINTS` one without.
+//!
+//! A `FreshClone` is an uninitialized repository (`files`) plus a `home` directory, and its
+//! `has_serial` looks at the cached state. `keep_current` consents to fetching and polling, and
+//! returns the message that follows. `refresh` is a manual fetch.
 
 use std::fs;
 
@@ -29,7 +33,7 @@ use crate::refresh::editor_steps::{
 const TOPIC: &str = "a/topic.tf";
 
 /// An AWS profile whose `credential_process` logs `login` and prints the file `~/keys`.
-const PROCESS: &str =
+const PROCESS_PROFILE: &str =
     "[default]\ncredential_process = echo login >> $HOME/calls && /bin/cat $HOME/keys\n";
 
 /// Starts a language server with [`TOPIC`] open, so that stack `a` is polled frequently.
@@ -39,9 +43,10 @@ fn start(clone: &FreshClone, variables: &[(&str, &str)]) -> TestEditor {
     editor
 }
 
-/// Makes the default AWS profile get credentials that expire at `expiration` from [`PROCESS`].
+/// Makes the default AWS profile get credentials that expire at `expiration` from
+/// [`PROCESS_PROFILE`].
 fn use_credential_process(clone: &FreshClone, expiration: &str) {
-    clone.home.write(".aws/config", PROCESS);
+    clone.home.write(".aws/config", PROCESS_PROFILE);
     let keys =
         json!({ "AccessKeyId": "process", "SecretAccessKey": "dummy", "Expiration": expiration });
     clone.home.write("keys", keys.to_string());
@@ -68,11 +73,12 @@ fn assert_not_kept_current(clone: &FreshClone, editor: &mut TestEditor, reason: 
         status["refresh"]
     );
     assert_no_message(editor);
+    // `take_calls` returns what the fake `tofu` and the credential process have logged.
     assert_eq!(clone.take_calls(), [""; 0]);
 }
 
 #[test]
-fn polls_reuse_credentials_until_they_expire() {
+fn background_state_polls_reuse_aws_credentials_until_they_expire() {
     let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.install_fake_tool();
@@ -88,7 +94,7 @@ fn polls_reuse_credentials_until_they_expire() {
         editor.advance(POLL_INTERVAL);
         assert!(clone.has_serial("a", serial));
     }
-    // The process ran once, and the role was assumed once.
+    // The credential process ran once, and so did the request to the mock STS, `login.cloud.test`.
     assert_eq!(clone.take_calls(), ["login"]);
     let requests = gateway.take_requests();
     assert_eq!(
@@ -119,8 +125,9 @@ fn polls_reuse_credentials_until_they_expire() {
 }
 
 #[test]
-fn first_fetch_warns_about_a_stack_that_polling_cannot_keep_current() {
+fn editor_warns_about_a_stack_whose_state_cannot_be_fetched_in_the_background() {
     let (gateway, _) = aws::start(&["a"]);
+    // Each case has a backend block, and the reason that the editor gives for not polling it.
     for (block, reason) in [
         (
             HTTP.to_owned(),
@@ -189,7 +196,7 @@ fn expired_sso_token_is_renewed_by_a_manual_fetch_but_not_by_a_poll() {
             .to_string()
     };
     clone.home.write(&file, token(2001));
-    // Like the real one, the fake `tofu` renews the token whenever it runs.
+    // The fake `tofu` executes `~/hook`, so like the real one, it renews the token when it runs.
     clone
         .home
         .write("hook", format!("echo '{}' > $HOME/{file}", token(2099)));
@@ -197,7 +204,7 @@ fn expired_sso_token_is_renewed_by_a_manual_fetch_but_not_by_a_poll() {
         keep_current(&mut start(&clone, &ENDPOINTS)),
         "gantrycd: 3 of 3 stacks refreshed"
     );
-    // One renewal serves all three stacks.
+    // These two `tofu` commands renew the token once, for all three stacks.
     assert_eq!(clone.take_calls(), ["init", "workspace"]);
 
     clone.home.write(&file, token(2001));
@@ -214,13 +221,13 @@ fn expired_sso_token_is_renewed_by_a_manual_fetch_but_not_by_a_poll() {
 }
 
 #[test]
-fn failed_poll_reports_its_cause_and_leaves_cached_state_unchanged() {
+fn failed_background_fetch_reports_its_cause_and_leaves_cached_state_unchanged() {
     let (gateway, bucket) = aws::start(&["a", "env:/prod/a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_s3_stack("a", "");
     keep_current(&mut start(&clone, LOGGED_IN));
-    // The new workspace `test` is declared but not cached, so `check --require-states` exits with
-    // 2.
+    // The new workspace `test` is declared but not cached, which makes `check --require-states`
+    // exit with 2.
     bucket.lock().serials.insert("env:/test/a".into(), 1);
     clone.files.write(
         "gantrycd.hcl",
@@ -241,9 +248,11 @@ fn failed_poll_reports_its_cause_and_leaves_cached_state_unchanged() {
         assert_eq!(read_all(), before, "{problem}");
         assert_eq!(clone.require_states().code, Some(2));
     };
+    // There are no credentials, and then only a credential process, which a poll may not run.
     assert_unchanged(&ENDPOINTS, "no AWS access key, profile or web identity");
     use_credential_process(&clone, "2099-01-01T00:00:00Z");
     assert_unchanged(&ENDPOINTS, "would run `credential_process`");
+    // There are credentials, but S3 denies listing and answers each download with an error.
     bucket.lock().refuses_lists = true;
     for (fault, problem) in [
         (aws::error("403", "AccessDenied"), "lack a permission"),
@@ -266,13 +275,14 @@ fn failed_poll_reports_its_cause_and_leaves_cached_state_unchanged() {
 }
 
 #[test]
-fn polling_restores_all_workspaces_after_the_cache_directory_is_deleted() {
+fn background_fetch_restores_the_state_of_all_workspaces_after_the_cache_is_deleted() {
     let (gateway, bucket) = aws::start(&["a", "env:/prod/b"]);
     let clone = FreshClone::new(&gateway);
     clone.add_s3_stack("a", "");
     clone.add_s3_stack("b", "");
     let mut editor = clone.start_editor(&[""], LOGGED_IN);
     keep_current(&mut editor);
+    // Make the next download fail once, and remove the cache directory.
     bucket.lock().faults = vec![aws::error("403", "AccessDenied")];
     fs::rename(clone.files.path(".gantrycd"), clone.home.path("deleted")).unwrap();
     editor.report_files(&[".gantrycd"]);
@@ -294,7 +304,7 @@ fn poll_closed_stacks(editor: &mut TestEditor) {
 }
 
 #[test]
-fn polling_notices_new_and_deleted_workspaces_of_a_stack_without_open_files() {
+fn background_fetch_notices_new_and_deleted_terraform_workspaces() {
     let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_s3_stack("a", "");
@@ -366,7 +376,7 @@ fn editor_offers_to_replace_cached_state_that_was_rolled_back_or_deleted() {
 }
 
 #[test]
-fn stacks_that_call_an_open_module_are_polled_in_batches() {
+fn opening_a_module_polls_the_state_of_its_calling_stacks_32_at_a_time() {
     let names = Vec::from_iter((0..40).map(|number| format!("s{number:02}")));
     let mut stacks = Vec::from_iter(names.iter().map(String::as_str));
     stacks.push("closed");
@@ -384,7 +394,8 @@ fn stacks_that_call_an_open_module_are_polled_in_batches() {
     clone.files.write("m/main.tf", "");
     let mut editor = clone.start_editor(&[""], LOGGED_IN);
     keep_current(&mut editor);
-    // The settings apply to every stack, but opening them must not cause `closed` to be polled.
+    // The stack `closed` doesn't call the module. Opening `gantrycd.hcl`, which applies to every
+    // stack, must not cause it to be polled either.
     editor.open("gantrycd.hcl");
     editor.open("m/main.tf");
     for serial in [2, 3] {
@@ -445,6 +456,7 @@ fn unchanged_state_is_not_reanalyzed_after_a_poll_or_a_restart() {
         clone.files.write(&format!("{stack}/call.tf"), blocks);
     }
     clone.files.write(MODULE, "");
+    // The server compares the files with their last commit, so it needs `git` on its `PATH`.
     git::run(clone.files.root(), "init");
     git::commit_all(clone.files.root());
     let path = std::env::var("PATH").unwrap();

@@ -1,11 +1,13 @@
-//! Tests how `refresh` reads an `s3` backend itself: unchanged state, Terraform workspaces, errors
-//! and Terragrunt units.
+//! Tests how `refresh` reads an `s3` backend *directly*, without running `tofu`: unchanged state,
+//! Terraform workspaces, errors and Terragrunt units.
 //!
-//! `aws::start` creates a mock S3 bucket with a state of serial 1 at each key. Workspace `NAME` is
-//! cached at `env:/NAME/KEY`. The bucket's `faults` replace its next responses for objects,
-//! starting from the end. A `FreshClone` is an uninitialized repository on a machine without
-//! `tofu`. `clone.message` runs `refresh --all --force` with the given environment variables, and
-//! returns the only stack's result.
+//! `aws::start` creates a mock S3 `bucket` with a state of serial 1 at each key, and a `gateway`
+//! proxy that records all requests. The key `env:/NAME/KEY` holds the workspace `NAME`. The
+//! bucket's `faults` are sent instead of the next objects requested, last element first.
+//!
+//! A `FreshClone` is an uninitialized repository on a machine without `tofu`. `clone.message` runs
+//! `refresh --all --force` and returns the only stack's result. `LOGGED_IN` is an environment with
+//! an AWS access key.
 
 use gantrycd_support::mock::state;
 use gantrycd_support::programs::{self, Tool};
@@ -16,6 +18,7 @@ use super::FreshClone;
 use super::aws::{self, LOGGED_IN, backend, error, identity};
 use super::gateway::respond;
 
+/// What `refresh` prints for stack `a` after fetching the mock's initial state.
 const FETCHED: &str = "a: 1 resource, serial 1";
 
 const CACHED_STATE: &str = ".gantrycd/state/a.json";
@@ -30,9 +33,9 @@ fn stacks_in_one_bucket_share_one_sts_request_and_workspace_listing() {
         clone.add_stack(&key, &backend(&key, role));
         bucket.lock().serials.insert(key, 1);
     }
-    // `expected` counts the STS requests, the pages of listings and the object requests. A page
-    // of the mock's listings holds 20 keys.
-    let expect = |arguments, summary: &str, expected: [usize; 3]| {
+    // Runs `refresh`, asserts its summary and request counts, and returns its stderr. `expected` is
+    // `[STS requests, listing pages, object requests]`, where a page holds 20 keys.
+    let assert_refresh = |arguments, summary: &str, expected: [usize; 3]| {
         let run = clone.refresh(arguments, LOGGED_IN);
         assert_eq!(run.out.trim(), summary, "{run:?}");
         let requests = gateway.take_requests();
@@ -46,7 +49,7 @@ fn stacks_in_one_bucket_share_one_sts_request_and_workspace_listing() {
         assert_eq!([logins, pages, requests.len() - logins - pages], expected);
         run.err
     };
-    let log = expect(
+    let log = assert_refresh(
         "--all --all-workspaces",
         "26 of 26 stacks refreshed",
         [1, 1, 26],
@@ -54,7 +57,7 @@ fn stacks_in_one_bucket_share_one_sts_request_and_workspace_listing() {
     assert!(log.starts_with("listed workspaces for 25 of 25 stacks\n"));
     // Listing the ETags takes two more pages, but then only the changed state is downloaded.
     bucket.lock().serials.insert("live/7".into(), 2);
-    let log = expect(
+    let log = assert_refresh(
         "--all",
         "26 of 26 stacks refreshed (25 unchanged)",
         [1, 3, 1],
@@ -63,7 +66,7 @@ fn stacks_in_one_bucket_share_one_sts_request_and_workspace_listing() {
     // If listing is denied, each stack sends a conditional request instead.
     bucket.lock().refuses_lists = true;
     bucket.lock().serials.insert("live/7".into(), 3);
-    expect(
+    assert_refresh(
         "--all --workspace default",
         "25 of 25 stacks refreshed (24 unchanged)",
         [1, 1, 25],
@@ -71,7 +74,7 @@ fn stacks_in_one_bucket_share_one_sts_request_and_workspace_listing() {
 }
 
 #[test]
-fn unchanged_state_is_downloaded_again_if_the_cache_is_damaged_or_settings_change() {
+fn unchanged_state_is_downloaded_again_only_if_its_cached_copy_is_damaged_or_invalidated() {
     let (gateway, bucket) = aws::start(&["a", "b"]);
     let clone = FreshClone::new(&gateway);
     let files = &clone.files;
@@ -98,7 +101,8 @@ fn unchanged_state_is_downloaded_again_if_the_cache_is_damaged_or_settings_chang
     "#};
     // Each change forces one download, after which the state is unchanged again.
     for (path, text) in [
-        // The cached file is truncated, or lacks one of the kinds of data that we record.
+        // The cached file is truncated, or no longer says that it includes `mentions` (the IDs that
+        // resources refer to), as if an older release had written it.
         (CACHED_STATE, &old[..old.len() - 9]),
         (CACHED_STATE, &old.replace("\"mentions\",", "")),
         // Ignore comments and identity settings affect what is cached.
@@ -111,7 +115,7 @@ fn unchanged_state_is_downloaded_again_if_the_cache_is_damaged_or_settings_chang
                 }
             "#},
         ),
-        // The backend points to another key, although that object has the same ETag.
+        // The backend's `key` changes from `a` to `b`, whose object happens to have the same ETag.
         (
             "a/main.tf",
             &files.read("a/main.tf").replace("\"a\"", "\"b\""),
@@ -120,6 +124,7 @@ fn unchanged_state_is_downloaded_again_if_the_cache_is_damaged_or_settings_chang
         files.write(path, text);
         assert_eq!([is_unchanged(), is_unchanged()], [false, true], "{text}");
     }
+    // A state that was deleted from the bucket isn't mistaken for an unchanged one.
     bucket.lock().serials.clear();
     assert_eq!(clone.message(LOGGED_IN), "a: no state yet");
 }
@@ -128,8 +133,10 @@ fn unchanged_state_is_downloaded_again_if_the_cache_is_damaged_or_settings_chang
 fn cached_state_is_kept_if_a_download_still_fails_after_retries() {
     let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
-    // The backend names the wrong region, so the first request is redirected.
+    // The bucket is in `eu-west-1` but the backend says `us-east-2`, so the first request is
+    // redirected.
     clone.add_stack("a", &backend("a", "").replace("eu-west-1", "us-east-2"));
+    // A response that breaks off after 200 bytes.
     let cut_off = respond("200", state("a", 2))[..200].to_vec();
     // Temporary errors are retried until the download succeeds.
     bucket.lock().faults = vec![
@@ -161,6 +168,7 @@ fn cached_state_is_kept_if_a_download_still_fails_after_retries() {
         // state is outdated.
         let is_outdated =
             cause == "didn't return valid state" || cause.ends_with("was interrupted");
+        // Only the `outdated` flag in the cached file may change. It is overwritten in place, so
         // `true` is padded to the width of `false`.
         let mark = format!("\"outdated\":{is_outdated:<5}");
         assert_eq!(
@@ -176,13 +184,13 @@ fn cached_state_is_kept_if_a_download_still_fails_after_retries() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn denied_direct_read_falls_back_to_tofu() {
+fn refresh_falls_back_to_tofu_if_its_own_s3_request_is_denied() {
     Tool::OpenTofu.require();
     let (gateway, bucket) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", ""));
-    // The first fetch receives serial 2. The second is denied, so `tofu` reads the bucket's serial
-    // 1.
+    // The first fetch receives serial 2 directly. The second is denied, so it falls back to `tofu`,
+    // which finds serial 1 in the bucket.
     bucket.lock().faults = vec![error("403", "AccessDenied"), respond("200", state("a", 2))];
     assert_eq!(clone.message(LOGGED_IN), "a: 1 resource, serial 2");
     let path = Tool::OpenTofu.search_path();
@@ -191,7 +199,7 @@ fn denied_direct_read_falls_back_to_tofu() {
 }
 
 #[test]
-fn other_workspaces_are_mentioned_if_the_default_state_is_missing() {
+fn refresh_names_the_other_workspaces_if_the_default_workspace_has_no_state() {
     let (gateway, bucket) = aws::start(&["env:/prod/a"]);
     let clone = FreshClone::new(&gateway);
     clone.add_stack("a", &backend("a", ""));
@@ -206,6 +214,7 @@ fn other_workspaces_are_mentioned_if_the_default_state_is_missing() {
             .out
             .contains("no such workspace")
     );
+    // If listing the bucket is denied, `refresh` says that it couldn't look for other workspaces.
     bucket.lock().refuses_lists = true;
     assert!(
         clone
@@ -216,7 +225,7 @@ fn other_workspaces_are_mentioned_if_the_default_state_is_missing() {
 }
 
 #[test]
-fn declared_workspaces_are_fetched_along_with_default() {
+fn workspaces_listed_in_gantrycd_hcl_are_fetched_along_with_the_default_workspace() {
     let (gateway, _bucket) = aws::start(&["env:/prod/a", "env:/prod/b", "b"]);
     let declare = |names: &str| {
         let clone = FreshClone::new(&gateway);
@@ -229,6 +238,7 @@ fn declared_workspaces_are_fetched_along_with_default() {
     };
     for options in ["--all", "a b", "--all --all-workspaces"] {
         let clone = declare(r#""new", "prod""#);
+        // `check --require-states` exits with 2 while any state is missing.
         assert_eq!(clone.require_states().code, Some(2));
         let run = clone.refresh(options, LOGGED_IN);
         assert_eq!(run.code, Some(0), "{run:?}");
@@ -301,16 +311,17 @@ fn add_unit(clone: &FreshClone, name: &str, more: &str) {
 
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn terragrunt_is_only_needed_for_a_unit_that_sets_its_own_credentials() {
+fn refresh_only_runs_terragrunt_for_a_unit_that_sets_its_own_credentials() {
     programs::require(&["terragrunt", "opentofu"]);
     let (gateway, _) = aws::start(&["a"]);
     let clone = FreshClone::new(&gateway);
     let refresh = |more: &[(&str, &str)]| clone.refresh("a --force", &[LOGGED_IN, more].concat());
-    // A direct read is unaffected by what would stop Terragrunt.
+    // Both `MOCKS` and `EXCLUDE` would stop Terragrunt, but a direct read ignores them.
     add_unit(&clone, "new", "");
     add_unit(&clone, "a", &format!("{MOCKS}{EXCLUDE}"));
     assert_eq!(refresh(&[]).stack_messages(), [FETCHED]);
-    // This variable rules out a direct read, but `tofu` alone is enough.
+    // A direct read doesn't support `AWS_IGNORE_CONFIGURED_ENDPOINT_URLS`, so `refresh` falls back
+    // to `tofu`, but still doesn't need Terragrunt.
     let tofu = Tool::OpenTofu.search_path();
     let run = refresh(&[
         ("PATH", tofu.to_str().unwrap()),
@@ -321,7 +332,7 @@ fn terragrunt_is_only_needed_for_a_unit_that_sets_its_own_credentials() {
         "{run:?}"
     );
 
-    // If Terragrunt would change the credentials, nothing is sent without it.
+    // If Terragrunt would change the credentials but isn't installed, no request is sent.
     gateway.take_requests();
     clone
         .files
@@ -340,6 +351,7 @@ fn terragrunt_is_only_needed_for_a_unit_that_sets_its_own_credentials() {
         refresh(&[("PATH", path.to_str().unwrap())]).stack_messages()
     };
     assert_eq!(with_terragrunt(""), [FETCHED]);
+    // `identity` returns the access key that signed a request.
     assert_eq!(identity(gateway.take_requests().last().unwrap()), "unit");
     let cached = clone.files.read(CACHED_STATE);
     assert_eq!(with_terragrunt(EXCLUDE), ["a: skipped"]);

@@ -19,7 +19,7 @@ use super::{FreshClone, without_serials};
 fn state_is_fetched_from_an_s3_server_that_verifies_signatures() {
     programs::require(&["rclone", "opentofu"]);
     let disk = Example::empty();
-    // rclone serves each directory as a bucket.
+    // rclone serves each directory as a bucket, so this placeholder file creates `states`.
     disk.write("states/other", "");
     let mut command = Command::new(programs::directory("rclone").join("bin/rclone"));
     let arguments = "serve s3 --addr 127.0.0.1:0 --auth-key dummy,dummy".split(' ');
@@ -67,11 +67,12 @@ fn write_and_read(tool: Tool, server: &Server, arguments: &str) {
         ("AWS_EC2_METADATA_DISABLED", "true"),
     ];
     let clone = FreshClone::new(&gateway);
-    // `both` will have state in `default` and `dev`, under a key that needs escaping. `new` is
-    // never applied.
+    // The stack `both` will have state in the workspaces `default` and `dev`, under a key that
+    // needs escaping. The stack `new` is never applied.
     for (stack, key) in [("both", "live/a b+é=.tfstate"), ("new", "live/a")] {
         clone.add_stack(stack, &super::aws::backend(key, arguments));
     }
+    // Apply four resources in the workspace `dev`.
     clone.apply(tool, "both@dev", 4, variables);
     // `default` is applied with two resources and then three, while `dev` stays unchanged.
     for (count, summary) in [(2, "refreshed,"), (3, "refreshed (1 unchanged),")] {

@@ -5,6 +5,7 @@
 //! `fixture.publish(NAME, TAG, FILES)` commits to the branch `main` of a local stand-in for
 //! `github.com/acme/NAME`, and `fixture.refresh` runs `refresh --modules` and asserts its summary.
 //! `BUCKET` is a module that creates a bucket named after its `name` variable.
+//! `fixture.unchecked_stacks(REASON)` lists the stacks that `check` couldn't fully analyze.
 
 use std::fs;
 use std::path::PathBuf;
@@ -27,7 +28,7 @@ fn fixture_with_reader(revision: &str, bucket_name: &str) -> Fixture {
     fixture.publish("m", "v1", &[("main.tf", BUCKET), ("empty/.gitkeep", "")]);
     let source = format!("github.com/acme/m?ref={revision}");
     fixture.stack("a", &source, &format!(r#"name = "{bucket_name}""#));
-    fixture.reader();
+    fixture.add_bucket_reader();
     import_state(&fixture, 1);
     fixture
 }
@@ -56,7 +57,8 @@ fn wait_for_next_second() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn branch_download_becomes_outdated_only_when_the_state_serial_changes() {
+fn module_downloaded_from_a_branch_becomes_outdated_only_when_the_stack_is_applied_again() {
+    // Renaming the bucket breaks its reader, but that is only reported if the download is used.
     let fixture = fixture_with_reader("main", "renamed");
     fixture.refresh("1 module package downloaded");
     wait_for_next_second();
@@ -71,7 +73,7 @@ fn branch_download_becomes_outdated_only_when_the_state_serial_changes() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn damaged_download_is_replaced_or_dropped_if_it_cannot_be_downloaded_again() {
+fn damaged_module_is_downloaded_again_or_else_reported_as_not_installed() {
     // A tag and a branch behave the same way here.
     for revision in ["v1", "main"] {
         let fixture = fixture_with_reader(revision, "extra");
@@ -81,7 +83,8 @@ fn damaged_download_is_replaced_or_dropped_if_it_cannot_be_downloaded_again() {
         fixture.refresh("1 module package downloaded");
         assert_eq!(fs::read_to_string(stored_file(&fixture)).unwrap(), BUCKET);
 
-        // Damage the download again, this time with the repository gone.
+        // Damage the download again by renaming its file, and delete the module's Git repository so
+        // that it can't be restored.
         fs::rename(
             stored_file(&fixture),
             stored_file(&fixture).with_file_name("x.tf"),
@@ -95,6 +98,8 @@ fn damaged_download_is_replaced_or_dropped_if_it_cannot_be_downloaded_again() {
 
 #[test]
 fn modules_downloaded_by_earlier_releases_are_still_reused() {
+    // `modules.txt` is a project that calls one remote module, and `modules/stored` holds each
+    // release's download of that module.
     for release in Release::that_changed(&["modules/stored"]) {
         let fixture = Fixture::new(Tool::OpenTofu);
         let files = include_str!("../../../released/modules.txt");
@@ -106,9 +111,10 @@ fn modules_downloaded_by_earlier_releases_are_still_reused() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn newer_of_the_installed_and_downloaded_module_is_analyzed() {
+fn newer_module_copy_is_analyzed_if_both_tofu_get_and_refresh_downloaded_one() {
     let fixture = fixture_with_reader("main", "extra");
-    // `v1` and `v3` declare the bucket and `v2` doesn't, so the findings show which copy is used.
+    // The commits `v1` and `v3` declare the bucket and `v2` doesn't, so the findings show which
+    // copy is used.
     let install = || fixture.shell(&fixture.workspace.path("a"), "tofu get -update");
     install();
     assert_eq!(fixture.findings(), [""; 0]);
@@ -122,16 +128,16 @@ fn newer_of_the_installed_and_downloaded_module_is_analyzed() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn newer_of_the_terragrunt_cache_and_downloaded_module_is_analyzed() {
+fn newer_module_copy_is_analyzed_if_both_terragrunt_and_refresh_downloaded_one() {
     let fixture = Fixture::with_opentofu();
     let files = &fixture.workspace;
     // The download lacks the bucket in the state, so analyzing it causes a finding.
     fixture.publish("m", "v1", &[("main.tf", "variable \"name\" {}\n")]);
     super::units::write_unit(&fixture, "a", "github.com/acme/m");
-    fixture.reader();
+    fixture.add_bucket_reader();
     files.write("a/terraform.tfstate", state(&[("", "extra")]));
     fixture.refresh("1 module package downloaded");
-    // Terragrunt's copy is newer and declares the bucket, so there is no finding.
+    // Terragrunt's copy is newer and declares the bucket `extra`, so there is no finding.
     let terragrunt_copy = "a/.terragrunt-cache/unit/source";
     files.write(
         &format!("{terragrunt_copy}/main.tf"),

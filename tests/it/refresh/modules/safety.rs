@@ -43,7 +43,8 @@ fn credentials_in_a_module_source_are_never_stored_or_printed() {
             "{run:?}"
         );
         assert_eq!(fixture.unchecked_stacks("module-not-installed"), ["b", "d"]);
-        // The numbers are counts of scanned files, so 0 means that no temporary file was left.
+        // `scan_for_secrets` returns how many files it read: the downloads are stored, and no
+        // temporary file is left.
         assert_eq!(scan_for_secrets(&fixture.workspace.path(".gantrycd")), 7);
         scan_for_secrets(&fixture.outside.path("cache"));
         assert_eq!(scan_for_secrets(&fixture.outside.path("tmp")), 0);
@@ -52,13 +53,14 @@ fn credentials_in_a_module_source_are_never_stored_or_printed() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn symlinks_and_paths_in_a_package_cannot_escape_the_module_store() {
+fn symlinks_and_paths_in_a_downloaded_module_cannot_reach_files_outside_it() {
     let fixture = Fixture::with_opentofu();
     fixture.outside.write("private/secret.tf", SECRET);
     fixture.outside.write("git/m.git/shared/bucket.tf", BUCKET);
     fs::create_dir(fixture.outside.path("git/m.git/broken")).unwrap();
     for (link, target) in [
-        // These links stay inside the package, although the third forms a cycle.
+        // These links stay inside the package (the downloaded repository), although the third forms
+        // a cycle.
         ("main.tf", "shared/bucket.tf".into()),
         ("alias", "shared".into()),
         ("shared/cycle", "..".into()),
@@ -72,7 +74,7 @@ fn symlinks_and_paths_in_a_package_cannot_escape_the_module_store() {
     }
     fixture.publish("m", "v1", &[]);
     // Each stack uses one directory of the package. Only the first two directories stay inside it,
-    // so only `a` and `b` declare the bucket.
+    // so only `a` and `b` declare the bucket `x`, and are reported as duplicates.
     let directories = ["", "alias", "broken", "outside", "../../../a"];
     for (name, directory) in ["a", "b", "c", "d", "e"].into_iter().zip(directories) {
         let source = format!("github.com/acme/m//{directory}?ref=v1");
@@ -93,6 +95,7 @@ fn symlinks_and_paths_in_a_package_cannot_escape_the_module_store() {
             "b/main.tf duplicate-identity"
         ]
     );
+    // `check` reports that it couldn't load the module of the other three stacks.
     assert_eq!(fixture.unchecked_stacks("module-not-installed"), ["d", "e"]);
     assert_eq!(fixture.unchecked_stacks("unreadable-file"), ["c"]);
 

@@ -30,7 +30,8 @@ pub(super) fn fresh_clone() -> Fixture {
         "github.com/acme/topic?ref=v1",
         r#"name = "invoices""#,
     );
-    // Without state, only the provider block can show that both stacks use the same account.
+    // Add `allowed_account_ids` to the `aws` provider block that `fixture.stack` wrote. Without
+    // state, nothing else shows that both stacks use the same account.
     for file in ["orders/main.tf", "billing/main.tf"] {
         let account = indoc! {r#"
             {
@@ -52,7 +53,7 @@ pub(super) fn fresh_clone() -> Fixture {
 }
 
 /// Replaces text in the configuration of `orders`.
-pub(super) fn edit_owner(fixture: &Fixture, old: &str, new: &str) {
+pub(super) fn edit_orders(fixture: &Fixture, old: &str, new: &str) {
     let text = fixture.workspace.read("orders/main.tf").replace(old, new);
     fixture.workspace.write("orders/main.tf", text);
 }
@@ -70,19 +71,20 @@ fn assert_breaks_billing(fixture: &Fixture, is_breaking: bool) {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn renaming_a_topic_in_a_remote_module_reports_its_consumer_without_state() {
+fn renaming_an_sns_topic_through_a_remote_module_input_is_a_breaking_change_without_state() {
     let fixture = fresh_clone();
     fixture.refresh("1 module package downloaded");
     assert_breaks_billing(&fixture, false);
-    edit_owner(&fixture, r#"name = "orders""#, r#"name = "sales""#);
+    edit_orders(&fixture, r#"name = "orders""#, r#"name = "sales""#);
     assert_breaks_billing(&fixture, true);
 }
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn module_upgrade_that_renames_a_topic_is_reported_once_it_is_downloaded() {
+fn module_upgrade_that_renames_an_sns_topic_is_reported_once_the_new_version_is_downloaded() {
     let fixture = fresh_clone();
-    // Remove the module call from `billing`, so that only the base revision will need `v1`.
+    // Remove the module call, which precedes the `terraform` block, from `billing`. Once `orders`
+    // upgrades, only the base revision will need `v1`.
     fixture.workspace.write("billing/main.tf", {
         let text = fixture.workspace.read("billing/main.tf");
         text[text.find("terraform {").unwrap()..].to_owned()
@@ -93,7 +95,7 @@ fn module_upgrade_that_renames_a_topic_is_reported_once_it_is_downloaded() {
     fixture.publish("topic", "v3", &[("main.tf", &renamed)]);
 
     // A plain refresh only downloads `v2`, so `check` explains how to download `v1` as well.
-    edit_owner(&fixture, "v1", "v2");
+    edit_orders(&fixture, "v1", "v2");
     fixture.refresh("1 module package downloaded");
     let advice = "run `gantrycd-ls refresh --modules --since HEAD`";
     assert!(fixture.run("check --since HEAD").out.contains(advice));
@@ -103,7 +105,7 @@ fn module_upgrade_that_renames_a_topic_is_reported_once_it_is_downloaded() {
     assert_breaks_billing(&fixture, false);
 
     // Until `v3` has been downloaded, nothing is assumed to be deleted.
-    edit_owner(&fixture, "v2", "v3");
+    edit_orders(&fixture, "v2", "v3");
     assert_breaks_billing(&fixture, false);
     fixture.refresh("1 module package downloaded");
     assert_breaks_billing(&fixture, true);

@@ -5,6 +5,9 @@
 //! `github.com/acme/NAME`. `fixture.archive` serves an archive, which is also the registry module
 //! `acme/NAME/aws` if it is called `NAME-VERSION`. `BUCKET` is a module that creates a bucket named
 //! after its `name` variable.
+//!
+//! `fixture.stack(NAME, SOURCE, ARGUMENTS)` writes a stack with one module call, and `call` builds
+//! just that block. `fixture.refresh` runs `refresh --modules` and asserts its summary.
 
 use gantrycd_support::programs::with_each_tool;
 use indoc::indoc;
@@ -16,7 +19,7 @@ const NOT_INSTALLED: &str = "module-not-installed";
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn each_package_is_downloaded_once_and_its_resources_are_checked() {
+fn each_remote_module_is_downloaded_once_and_its_resources_are_checked() {
     with_each_tool(|tool| {
         let fixture = Fixture::new(tool);
         let name = r#"name = "logs""#;
@@ -50,6 +53,7 @@ fn each_package_is_downloaded_once_and_its_resources_are_checked() {
             "acme/bucket/aws",
             &format!("{name}\n  version = \"= 1.0.0\""),
         );
+        // `//*` selects the archive's only top-level directory.
         fixture.stack("d", &format!("{archive}//*"), name);
         assert_eq!(
             fixture.unchecked_stacks(NOT_INSTALLED),
@@ -62,6 +66,7 @@ fn each_package_is_downloaded_once_and_its_resources_are_checked() {
             fixture.package_host.take_downloads(),
             ["bucket-1.0.0.tgz", "files-2.0.0.tgz"]
         );
+        // Each package is stored in a directory that is named after its source.
         assert_eq!(fixture.stored_packages(), ["all", "bucket", "files-2"]);
         let duplicates = ["a", "b", "c", "d"].map(|it| format!("{it}/main.tf duplicate-identity"));
         assert_eq!(fixture.findings(), duplicates);
@@ -110,7 +115,7 @@ fn failed_download_is_reported_and_does_not_stop_the_others() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn downloaded_and_installed_modules_resolve_paths_the_same_way() {
+fn path_module_resolves_the_same_way_whether_refresh_or_tofu_get_downloaded_the_module() {
     let fixture = Fixture::with_opentofu();
     // The bucket's name consists of the contents of the package's file `name`, and the name of the
     // package's directory. OpenTofu names that directory after the module call, `m`.
@@ -125,13 +130,15 @@ fn downloaded_and_installed_modules_resolve_paths_the_same_way() {
     let explain = || fixture.run("explain a/module.m.aws_s3_bucket.b").out;
     assert!(explain().contains("arn:aws:s3:::logs-m"), "{}", explain());
 
-    // A copy in `.terraform/modules` takes precedence, unless it is of another version.
+    // The copy that `tofu get` installs produces the same name. Editing that copy shows that it
+    // takes precedence.
     fixture.shell(&fixture.workspace.path("a"), "tofu get");
     assert!(explain().contains("arn:aws:s3:::logs-m"), "{}", explain());
     fixture
         .workspace
         .write("a/.terraform/modules/m/name", "own");
     assert!(explain().contains("arn:aws:s3:::own-m"), "{}", explain());
+    // After an upgrade, the installed copy has the wrong version. It is ignored, but not modified.
     fixture.publish("m", "v2", &[("name", "new")]);
     fixture.stack("a", "github.com/acme/m//sub?ref=v2", "");
     fixture.refresh("1 module package downloaded");

@@ -65,21 +65,22 @@ fn unit_sources_are_downloaded_without_running_terragrunt() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn no_deletion_is_predicted_from_a_unit_source_downloaded_before_the_last_apply() {
+fn terragrunt_source_downloaded_before_the_last_apply_causes_no_false_breaking_change() {
     let fixture = Fixture::with_opentofu();
     fixture.publish("m", "v1", &[("main.tf", BUCKET)]);
     // Without a `ref`, the source follows the default branch.
     write_unit(&fixture, "a", "github.com/acme/m");
     // Add a stack that reads the bucket `extra`.
-    fixture.reader();
+    fixture.add_bucket_reader();
     fixture.refresh("1 module package downloaded");
-    // The state has a bucket that the download lacks. The branch may have gained it since, so only
-    // a new download shows that the bucket, which another stack reads, would be destroyed.
+    // Simulate an apply after the download, which creates `extra` in a module that the download
+    // lacks. The branch may have gained that module in the meantime, so `a` is left unchecked.
     fixture
         .workspace
         .write("a/terraform.tfstate", state(&[("module.new", "extra")]));
     assert_eq!(fixture.findings(), [""; 0]);
     assert_eq!(fixture.unchecked_stacks("module-not-installed"), ["a"]);
+    // A new download still lacks the module, so `extra` really would be destroyed.
     fixture.refresh("1 module package downloaded");
     assert_eq!(fixture.findings(), ["a/terragrunt.hcl breaks-reader"]);
 }

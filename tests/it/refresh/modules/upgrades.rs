@@ -11,13 +11,13 @@ use gantrycd_support::test_editor::{FileEvents, TestEditor};
 use indoc::indoc;
 use serde_json::{Value, json};
 
-use super::since::{TOPIC, edit_owner, fresh_clone};
+use super::since::{TOPIC, edit_orders, fresh_clone};
 use super::units::write_unit;
 use super::{Fixture, call};
 use crate::refresh::editor_steps::{POLL_INTERVAL, refresh};
 
 /// The file whose module call creates a topic that another stack reads.
-const OWNER: &str = "orders/main.tf";
+const ORDERS: &str = "orders/main.tf";
 
 /// Returns the `FILE:LINE` of each `unchecked-module` note.
 fn list_notes(fixture: &Fixture) -> Vec<String> {
@@ -39,7 +39,7 @@ enum Trust {
     Untrusted,
 }
 
-/// Starts an editor with [`OWNER`] open.
+/// Starts an editor with [`ORDERS`] open.
 fn start(fixture: &Fixture, trust: Trust) -> TestEditor {
     let mut editor = TestEditor::builder(fixture.workspace.root())
         .command(fixture.gantrycd_ls())
@@ -47,13 +47,13 @@ fn start(fixture: &Fixture, trust: Trust) -> TestEditor {
         .settings(json!({ "trusted": trust == Trust::Trusted }))
         .file_events(FileEvents::Manual)
         .start();
-    editor.open(OWNER);
+    editor.open(ORDERS);
     editor
 }
 
 /// Returns the command argument of the "Download the modules" quick fix, if it is offered.
 fn find_download_fix(editor: &mut TestEditor, file: &str) -> Option<Value> {
-    // In all of these files, the second line sets the module's source or its tag.
+    // The cursor is on the second line, which sets the module's source or tag in every test file.
     let actions = editor.code_actions(file, [1, 14, 1, 14], None);
     let action = actions
         .iter()
@@ -62,7 +62,7 @@ fn find_download_fix(editor: &mut TestEditor, file: &str) -> Option<Value> {
 }
 
 #[test]
-fn editing_a_module_version_causes_one_unchecked_module_note() {
+fn switching_to_a_module_version_that_is_not_downloaded_is_reported_once_as_unchecked() {
     let fixture = Fixture::new(Tool::OpenTofu);
     let files = &fixture.workspace;
     fixture.stack("orders", "github.com/acme/m?ref=v1", r#"name = "a""#);
@@ -86,14 +86,15 @@ fn editing_a_module_version_causes_one_unchecked_module_note() {
     }
     git::run(files.root(), "init");
     git::commit_all(files.root());
-    // `line` is where the edit should cause a note. It is `None` for edits that only change an
-    // input or whitespace.
+    // Each case replaces `old` with `new` in a file. `line` is where that should cause a note.
     for (file, old, new, line) in [
-        (OWNER, "v1", "v2", Some(2)),
-        (OWNER, "\"a\"", "\"b\"", None),
-        (OWNER, "source =", "source   =", None),
+        (ORDERS, "v1", "v2", Some(2)),
+        // Changing the input `name`, or only whitespace, needs no download.
+        (ORDERS, "\"a\"", "\"b\"", None),
+        (ORDERS, "source =", "source   =", None),
         ("shared/main.tf", "1.0.0", "2.0.0", Some(3)),
         ("unit/terragrunt.hcl", "v1", "v2", Some(2)),
+        // This changes the unit's input `name = "logs"`.
         ("unit/terragrunt.hcl", "logs", "files", None),
         ("versions.hcl", "v1", "v2", Some(2)),
     ] {
@@ -114,15 +115,17 @@ fn editing_a_module_version_causes_one_unchecked_module_note() {
 #[ignore = "needs OpenTofu"]
 fn quick_fix_downloads_the_old_and_new_module_versions_but_no_state() {
     let fixture = fresh_clone();
-    // Once the editor switches to `v3`, only the base revision refers to `v2`.
+    // `v2` changes no resource, while `v3` renames the topic to `sales`. Commit the upgrade to
+    // `v2`, so that only the base revision refers to it once the editor switches to `v3`.
     fixture.publish("topic", "v2", &[("README.md", "harmless")]);
     fixture.publish(
         "topic",
         "v3",
         &[("main.tf", &TOPIC.replace("var.name", "\"sales\""))],
     );
-    edit_owner(&fixture, "v1", "v2");
+    edit_orders(&fixture, "v1", "v2");
     git::commit_all(fixture.workspace.root());
+    // Without a remote, the editor's base revision is this new commit.
     git::run(fixture.workspace.root(), "remote remove origin");
     // `status` points out that modules are missing.
     let status = fixture.run("status");
@@ -135,7 +138,7 @@ fn quick_fix_downloads_the_old_and_new_module_versions_but_no_state() {
 
     // In an untrusted project, the quick fix isn't offered and its command is refused.
     let mut untrusted = start(&fixture, Trust::Untrusted);
-    assert_eq!(find_download_fix(&mut untrusted, OWNER), None);
+    assert_eq!(find_download_fix(&mut untrusted, ORDERS), None);
     assert!(
         untrusted
             .execute("gantrycd.refresh", json!([{ "states": false }]))
@@ -144,16 +147,16 @@ fn quick_fix_downloads_the_old_and_new_module_versions_but_no_state() {
 
     let mut editor = start(&fixture, Trust::Trusted);
     assert_eq!(editor.status()["coverage"]["lacksModules"], true);
-    editor.replace(OWNER, "v2", "v3");
-    assert_eq!(editor.problems(OWNER), ["2 information unchecked-module"]);
-    let argument = find_download_fix(&mut editor, OWNER).unwrap();
+    editor.replace(ORDERS, "v2", "v3");
+    assert_eq!(editor.problems(ORDERS), ["2 information unchecked-module"]);
+    let argument = find_download_fix(&mut editor, ORDERS).unwrap();
     // The packages are `v2` and `v3` for `orders`, and `v1` for `billing`.
     assert_eq!(
         refresh(&mut editor, argument)["summary"],
         "3 module packages downloaded"
     );
-    assert_eq!(editor.problems(OWNER), ["2 warning breaks-reader"]);
-    assert_eq!(find_download_fix(&mut editor, OWNER), None);
+    assert_eq!(editor.problems(ORDERS), ["2 warning breaks-reader"]);
+    assert_eq!(find_download_fix(&mut editor, ORDERS), None);
     assert!(!fixture.workspace.path(".gantrycd/state").exists());
 }
 
@@ -165,10 +168,10 @@ fn background_poll_does_not_download_modules() {
     let mut editor = start(&fixture, Trust::Trusted);
     // Choose "Fetch and keep current", which downloads `v1` and turns on polling.
     refresh(&mut editor, json!({ "answer": "keep" }));
-    editor.replace(OWNER, "v1", "v2");
-    editor.save(OWNER);
+    editor.replace(ORDERS, "v1", "v2");
+    editor.save(ORDERS);
     editor.advance(3 * POLL_INTERVAL);
-    assert_eq!(editor.problems(OWNER), ["2 information unchecked-module"]);
+    assert_eq!(editor.problems(ORDERS), ["2 information unchecked-module"]);
     assert_eq!(fixture.stored_packages().len(), 1, "`v2` was downloaded");
 }
 

@@ -4,7 +4,7 @@
 //! `fixture.publish(NAME, TAG, FILES)` commits to the branch `main` of a local stand-in for
 //! `github.com/acme/NAME`. `fixture.archive` adds a version to the registry, and `fixture.refresh`
 //! runs `refresh --modules` and asserts its summary. `BUCKET` is a module that creates a bucket
-//! named after its `name` variable.
+//! named after its `name` variable. `state` takes pairs of a module address and a bucket name.
 
 use std::fs;
 
@@ -12,13 +12,13 @@ use super::{BUCKET, Fixture, call, state};
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn no_deletion_is_predicted_from_a_branch_download_older_than_the_state() {
+fn module_downloaded_from_a_branch_before_the_last_apply_causes_no_false_breaking_change() {
     let fixture = Fixture::with_opentofu();
     fixture.publish("m", "v1", &[("main.tf", BUCKET)]);
     fixture.stack("a", "github.com/acme/m?ref=main", r#"name = "logs""#);
     fixture.stack("b", "github.com/acme/m?ref=main", r#"name = "other""#);
     // Add a stack that reads the bucket `extra`.
-    fixture.reader();
+    fixture.add_bucket_reader();
     fixture.refresh("1 module package downloaded");
 
     // The branch gains the bucket `extra`, and `a` is applied. The old download lacks that bucket,
@@ -36,7 +36,8 @@ fn no_deletion_is_predicted_from_a_branch_download_older_than_the_state() {
     assert_eq!(fixture.findings(), [""; 0]);
     assert_eq!(fixture.unchecked_stacks("module-not-installed"), ["a"]);
 
-    // A tag can't have moved since the download, so the deletion is predicted.
+    // Pin `a` to the tag `v1`, which lacks `extra`, and make its state newer than the download
+    // again. A tag can't have moved in the meantime, so the deletion is reported.
     fixture.stack("a", "github.com/acme/m?ref=v1", r#"name = "logs""#);
     fixture.refresh("2 module packages downloaded");
     fixture
@@ -65,7 +66,7 @@ fn no_deletion_is_predicted_from_a_branch_download_older_than_the_state() {
 
 #[test]
 #[ignore = "needs OpenTofu"]
-fn version_range_is_downloaded_again_but_an_exact_version_is_reused() {
+fn module_with_a_version_range_is_downloaded_on_each_refresh_but_a_pinned_one_only_once() {
     let fixture = Fixture::with_opentofu();
     fixture.archive("m-1.0.0", &[("main.tf", BUCKET)]);
     fixture.stack("a", "acme/m/aws", "version = \"~> 1.0\"\n  name = \"x\"");
@@ -79,7 +80,7 @@ fn version_range_is_downloaded_again_but_an_exact_version_is_reused() {
         "both stacks declare bucket `x`"
     );
 
-    // Only `a` picks up 1.1.0, which renames its bucket and so resolves the duplicate.
+    // Only `a` picks up 1.1.0, which names its bucket `y` and so resolves the duplicate.
     fixture.archive(
         "m-1.1.0",
         &[("main.tf", &BUCKET.replace("var.name", "\"y\""))],
@@ -96,7 +97,7 @@ fn version_range_is_downloaded_again_but_an_exact_version_is_reused() {
 }
 
 #[test]
-fn download_record_is_ignored_unless_it_is_valid_and_in_format_1() {
+fn downloaded_module_is_ignored_if_its_metadata_file_is_invalid_or_from_a_newer_release() {
     let fixture = Fixture::new(gantrycd_support::programs::Tool::OpenTofu);
     fixture.stack("a", "acme/m/aws", "version = \"1.0.0\"\n  name = \"x\"");
     // Each download has a JSON record that names the directory with its files. The record's file
@@ -108,7 +109,8 @@ fn download_record_is_ignored_unless_it_is_valid_and_in_format_1() {
     fixture
         .workspace
         .write(".gantrycd/modules/m-0/top/main.tf", BUCKET);
-    // The module's bucket is checked, so the record was read.
+    // `compared` counts the resources checked for duplicates. It includes the module's bucket, so
+    // the record was read.
     assert_eq!(fixture.check()["summary"]["coverage"]["compared"], 1);
 
     // The directory must be a plain name, so that a record can't point outside the store.

@@ -4,7 +4,8 @@
 //! by an indented line for each related location. `EXAMPLE_DIAGNOSTICS` lists those of the
 //! unmodified example. Among them is a duplicate at `5:0-5:30` in both `MAIN`
 //! (`emulators/alice/main.tf`) and `emulators/bob/main.tf`. `$0` marks a position in a snippet of a
-//! file, and two of them mark a range.
+//! file, and two of them mark a range. `modern_capabilities` describes a client that supports all
+//! the optional parts of a diagnostic.
 
 use std::collections::BTreeMap;
 
@@ -53,7 +54,8 @@ fn client_without_capabilities_receives_plain_diagnostics_and_edits() {
         assert_eq!(it.get("codeDescription"), None);
     }
 
-    // The quick fix uses `changes`, because the client doesn't support `documentChanges`.
+    // The quick fix inserts an ignore comment above the autoscaling group. It uses `changes`,
+    // because the client doesn't support `documentChanges`.
     let actions = editor.code_actions_at(WORKERS, r#"res$0ource "aws_autoscaling_group""#);
     let edits = &actions[0]["edit"]["changes"][uri(&example.path(WORKERS))];
     let above_block = editor.range_at(WORKERS, r#"$0resource "aws_autoscaling_group""#);
@@ -127,6 +129,7 @@ fn unused_ignore_comment_is_faded_if_the_client_supports_it() {
     // LSP's diagnostic tag 1 is `Unnecessary`, which editors show faded, and 2 is `Deprecated`.
     let mut other_tags = modern_capabilities();
     other_tags["textDocument"]["publishDiagnostics"]["tagSupport"]["valueSet"] = json!([2]);
+    // The clients support both tags, only `Deprecated`, and no tags at all.
     for (capabilities, tags) in [
         (modern_capabilities(), json!([1])),
         (other_tags, json!(null)),
@@ -135,7 +138,7 @@ fn unused_ignore_comment_is_faded_if_the_client_supports_it() {
         let example = Example::empty();
         let block = "resource \"aws_kms_alias\" \"a\" {}\n";
         example.write("main.tf", format!("{IGNORE_COMMENT}{block}"));
-        // The alias has no ARN in the state, and so no identity for the comment to remove.
+        // The comment is unused, because the alias has no ARN in the state and so has no identity.
         let alias = r#""type": "aws_kms_alias", "name": "a""#;
         example.write("terraform.tfstate", state(alias, r#""name": "alias/a""#));
         let mut editor = TestEditor::builder(example.root())
@@ -167,6 +170,7 @@ fn diagnostics_of_an_open_document_carry_its_current_version() {
     let other_side = editor.diagnostics("emulators/bob/main.tf").to_string();
     assert!(other_side.ends_with(" emulators/alice/main.tf 6:0-6:30\n"));
 
+    // Delete the inserted line again.
     let first_line = [0, 0, 1, 0];
     editor.send_edit(MAIN, 8, first_line, "");
     let published = editor.diagnostics(MAIN);
@@ -249,6 +253,7 @@ fn unsaved_changes_are_analyzed_until_the_file_is_closed() {
 fn file_that_was_never_saved_is_analyzed() {
     const NEW: &str = "emulators/bob/locals.tf";
     let (_example, mut editor) = start(modern_capabilities());
+    // The ignore comment is misplaced, because it isn't above a resource.
     editor.open_with(
         NEW,
         "# gantrycd:resource-identity: ignore=true\nlocals {}\n",
