@@ -6,8 +6,9 @@
 //! diagnostics must match those of a new server, and every request must have been answered. If slow
 //! tests are enabled, sessions outside Git also check that memory use doesn't keep growing.
 //!
-//! The seed determines the whole session. If it is even, the server watches files itself, and if it
-//! is divisible by three, the client uses pull diagnostics. To run the test for longer:
+//! A seed determines the whole session. If it is even, the server watches files itself, and if it
+//! is divisible by three, the client uses pull diagnostics. For example, this runs 50,000 steps
+//! with seed 7, and compares the two servers every 500 steps:
 //!
 //! `GANTRYCD_SOAK_STEPS=50000 GANTRYCD_SOAK_SEED=7 GANTRYCD_SOAK_EVERY=500 cargo test --release
 //! --test it soak:: -- --nocapture`
@@ -37,21 +38,21 @@ use serde_json::Value;
 const MEMORY_SAMPLES: usize = 9;
 
 #[test]
-fn after_a_long_session_diagnostics_equal_those_of_a_new_server() {
+fn diagnostics_after_many_random_edits_match_a_freshly_started_server() {
     let seed = number_from_environment("GANTRYCD_SOAK_SEED", 1);
     run_session(seed, Workspace::Plain);
 }
 
 #[test]
 #[ignore = "slow"]
-fn after_a_long_session_pulled_diagnostics_equal_those_of_a_new_server() {
+fn lsp_pull_diagnostics_after_many_random_edits_match_a_freshly_started_server() {
     let seed = number_from_environment("GANTRYCD_SOAK_SEED", 1);
     // A seed that is divisible by three selects pull diagnostics.
     run_session(3 * seed, Workspace::Plain);
 }
 
 #[test]
-fn after_a_long_session_in_git_diagnostics_equal_those_of_a_new_server() {
+fn diagnostics_after_many_random_edits_in_a_git_repository_match_a_freshly_started_server() {
     run_session(
         number_from_environment("GANTRYCD_SOAK_SEED", 1),
         Workspace::InGit,
@@ -68,7 +69,7 @@ enum Workspace {
 fn run_session(seed: usize, workspace: Workspace) {
     let has_base = workspace == Workspace::InGit;
     let interval = number_from_environment("GANTRYCD_SOAK_EVERY", 50);
-    // By default, a session is only long enough for the memory check if slow tests are enabled.
+    // By default, run enough steps for the memory check if slow tests are enabled, or else 20.
     let step_limit = number_from_environment(
         "GANTRYCD_SOAK_STEPS",
         full_or(MEMORY_SAMPLES * interval, 20),
@@ -97,7 +98,7 @@ fn run_session(seed: usize, workspace: Workspace) {
     }
     // The difference from a base revision keeps growing, so more memory wouldn't prove a leak.
     if are_slow_tests_on() && !has_base {
-        check_memory(&memory);
+        assert_memory_is_stable(&memory);
     }
 }
 
@@ -107,8 +108,8 @@ fn number_from_environment(name: &str, default: usize) -> usize {
 }
 
 fn assert_matches_new_server(script: &mut Script) {
-    // First remove the differences that are expected, because a new server lacks the session's
-    // history.
+    // A new server lacks the session's history, so first make that history irrelevant: restore
+    // damaged state files, mark stale documents as edited, and resume any paused background work.
     script.repair_states();
     script.edit_differing_documents();
     script.release_job();
@@ -129,13 +130,15 @@ fn assert_matches_new_server(script: &mut Script) {
             .editor
             .wait_until(&condition, |editor| all_diagnostics(editor) == expected);
     }
+    // Every request must have been answered, and the server must not have reported an error.
     script.check_messages();
 }
 
 type Diagnostics = BTreeMap<String, Vec<Value>>;
 
 /// Returns the sorted diagnostics of each file. Only the server that saw an edit knows where a
-/// deleted block was, so findings about such blocks are reduced to their titles.
+/// deleted block was, so findings about such blocks are reduced to their titles, and listed under
+/// the key `deleted blocks` instead of a file.
 fn all_diagnostics(editor: &mut TestEditor) -> Diagnostics {
     let mut all = Diagnostics::new();
     let mut deletions = BTreeSet::new();
@@ -188,7 +191,7 @@ fn difference(old: &Diagnostics, fresh: &Diagnostics) -> String {
 
 /// Asserts that the server doesn't use much more memory in the last third of the session than in
 /// the first.
-fn check_memory(memory: &[u64]) {
+fn assert_memory_is_stable(memory: &[u64]) {
     assert!(
         memory.len() >= MEMORY_SAMPLES,
         "the session is too short to compare its memory: lower GANTRYCD_SOAK_EVERY"

@@ -37,6 +37,8 @@ enum States {
 /// deleting the state files, and follows the advice for those.
 pub fn following_the_advice_for_a_coverage_gap_shrinks_it(case: &CaseRun) -> Violations {
     let (fixture, mut attempts) = (case.write_without_plans(), Vec::new());
+    // A verdict holds the case's findings and gaps. Its recorded Terraform plans are left out here,
+    // so that they can be supplied when the advice asks for `--plan`.
     if !case.verdict_without_plans().gaps.is_empty() {
         attempts = follow_advice(case, &fixture, States::Present);
     }
@@ -60,6 +62,7 @@ fn requested_settings(gap: &Gap, advice: &str) -> Option<String> {
                 .replace("\"ID\"", "\"PROD\""),
         );
     }
+    // Set each variable that the gap names as a cause, such as `var.stage`, to `"1"`.
     let names = gap
         .extent
         .causes
@@ -71,7 +74,8 @@ fn requested_settings(gap: &Gap, advice: &str) -> Option<String> {
         .then(|| format!("variables = {{\n{values}}}"))
 }
 
-/// Returns `advice` as a violation unless `gap` is smaller or gone in `after`.
+/// Returns `advice` as a violation unless `gap` is smaller or gone in the analysis `after`. A gap's
+/// size is the number of its unchecked resources, causes and stacks.
 fn require_smaller(gap: &Gap, advice: &str, after: &Snapshot) -> Vec<String> {
     let size = |gap: &Gap| gap.extent.resources + gap.extent.causes.len() + gap.stacks.len();
     let gaps = count_coverage(after).gaps;
@@ -93,8 +97,8 @@ fn follow_advice(case: &Case, fixture: &Fixture, states: States) -> Vec<Vec<Stri
     for gap in &coverage.gaps {
         let printed = serde_json::json!(report.gap(gap.reason));
         let advice = printed["message"].as_str().unwrap();
-        // The main advice for this kind of gap is to fetch the state. Setting a scope isn't tried,
-        // because it only helps for resources with predictable IDs.
+        // If state is missing, follow the advice to fetch it by restoring the deleted files. The
+        // advice may also suggest a scope, but that only helps resources with predictable IDs.
         if gap.reason.needs_state() {
             if states == States::Deleted {
                 attempts.push(require_smaller(gap, advice, &with_state_and_plans()));

@@ -21,8 +21,8 @@ use super::edit::{Edit, ReviewedEdit};
 use super::editor_view::list_problems;
 use super::law::{Violations, combine_attempts};
 
-/// The codes under which one removal can be reported, depending on whether the finding is in the
-/// upstream or the downstream stack, and on whether the removal has been applied.
+/// The codes under which removing an object or output can be reported, depending on whether the
+/// finding is in the upstream or the downstream stack, and on whether the removal has been applied.
 const REMOVALS: [&str; 3] = ["breaks-reader", "destroys-parent", "missing-output"];
 
 /// The codes to allow, keyed by relative file path and the byte offset at which the line starts.
@@ -30,6 +30,8 @@ type Comments = BTreeMap<(Box<str>, u32), BTreeSet<&'static str>>;
 
 pub fn allow_comment_above_the_reported_line_suppresses_the_problem(case: &CaseRun) -> Violations {
     let mut attempts = Vec::new();
+    // Try the edit with state, without state, and without any setup. `reviewed` holds what the
+    // editor and `check --since` report for it.
     for (setup, reviewed) in case.reviews_by_setup()? {
         if reviewed.new_findings.is_empty() || reviewed.new_findings.iter().any(is_duplicate) {
             continue;
@@ -84,6 +86,8 @@ fn place_comments(reviewed: &ReviewedEdit, problems: &[Problem]) -> Option<Comme
             reviewed.snapshot.relative(&location.path),
             source.line_start(location.span.start),
         );
+        // A problem's findings are split into parts, each led by a main finding. The comment must
+        // name the code of each of those.
         comments
             .entry(line)
             .or_default()
@@ -122,7 +126,8 @@ fn list_remaining_findings(edit: &Edit, suppressed: &[Problem]) -> Vec<String> {
         };
         suppressed.iter().any(|problem| match problem.main().code {
             // An unfinished move of a resource between two stacks may also break a third. That is
-            // rightly reported once the move is suppressed, so only the main findings must go.
+            // rightly reported once the move is suppressed, so only the problem's first part must
+            // go.
             "unfinished-move" => problem.parts[0].findings().any(is_same),
             _ => problem.findings().any(is_same),
         })

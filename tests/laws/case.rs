@@ -4,7 +4,15 @@
 //!
 //! A case file starts with a description, followed by sections. `#- PATH` starts a file,
 //! `#- BEFORE PATH` gives that file's contents before the edit, and `#- GAPS` lists what is
-//! expected to go unchecked. `tests/data/cases/README.md` has the details.
+//! expected to go unchecked. `tests/data/cases/README.md` has the details. For example:
+//!
+//! ```text
+//! The edit renames a bucket.
+//! #- a/main.tf
+//! resource "aws_s3_bucket" "b" { bucket = "new" }
+//! #- BEFORE a/main.tf
+//! resource "aws_s3_bucket" "b" { bucket = "old" }
+//! ```
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -47,9 +55,9 @@ fn read_cases() -> Vec<Case> {
 pub struct Case {
     /// The case's origin and name, such as `findings/deleted-topic-with-reader.txt`.
     pub name: String,
-    /// The text before the first file, including any `EXCEPT LAW: REASON` lines.
+    /// The text before the first file. An `EXCEPT LAW: REASON` line exempts the case from a law.
     pub description: String,
-    /// The workspace, in the text format of a [`Fixture`].
+    /// The workspace, as `#- PATH` sections. A [`Fixture`] writes these to a temporary directory.
     pub files: String,
     /// The workspace before the edit, in the same format, if the case provides it.
     pub base: Option<String>,
@@ -194,8 +202,7 @@ pub fn list_plain_stacks(snapshot: &Snapshot) -> impl Iterator<Item = &Stack> {
     stacks.filter(|stack| stack.module().is_some() && stack.unit.is_none())
 }
 
-/// Reads a stack's local state file, or returns `None` unless it is in Terraform's format version
-/// 4.
+/// Reads a stack's local state file, provided that it uses version 4 of Terraform's format.
 pub fn read_state(stack: &Stack) -> Option<Value> {
     read_json(&stack.local_state()?.path).filter(|state| state["version"] == 4)
 }

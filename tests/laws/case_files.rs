@@ -3,7 +3,16 @@
 //!
 //! In a case, `#- PATH` starts a file, and a `^^^ CODE` line expects a finding on the line above.
 //! The optional `#- GAPS` section lists everything that can't be checked, as `REASON STACK`.
-//! `tests/data/cases/README.md` has the details.
+//! `tests/data/cases/README.md` has the details. For example, these lines expect an error in
+//! stack `a`, and no gaps:
+//!
+//! ```text
+//! #- a/main.tf
+//! provider "aws" {
+//! ^^^^^^^^^^^^^^^^ error breaks-reader: destroys a topic that stack `b` reads
+//! …
+//! #- GAPS
+//! ```
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::settings::Settings;

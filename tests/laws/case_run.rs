@@ -2,8 +2,8 @@
 //! usually with an unapplied edit), and caches the results that several invariants need.
 //!
 //! Most of those are *reviews*: what `check --since` and the editor report for the edit. The
-//! *complete* review has all the information in the case, whereas the others withhold some, such as
-//! one stack's state.
+//! *complete* review has all the information in the case, whereas the others are of *views*:
+//! variants of the case that withhold something, such as one stack's state.
 
 use std::cell::OnceCell;
 use std::ops::Deref;
@@ -44,10 +44,15 @@ pub struct CaseRun {
     case: &'static Case,
     /// The case's files, written before any test starts. See [`Self::cacheable_fixture`].
     early_fixture: Option<Fixture>,
+    /// See [`Self::verdict_without_plans`].
     verdict: OnceCell<Verdict>,
+    /// The review with [`Setup::WithoutState`].
     without_states: OnceCell<Option<ReviewedEdit>>,
+    /// The review with [`Setup::FirstRun`].
     without_setup: OnceCell<Option<ReviewedEdit>>,
+    /// The review with [`Setup::WithState`].
     complete: OnceCell<Option<ReviewedEdit>>,
+    /// See [`Self::view_reviews`].
     in_views: OnceCell<Vec<(View, ReviewedEdit)>>,
 }
 
@@ -97,8 +102,8 @@ impl CaseRun {
             .map(|(_, partial)| partial)
     }
 
-    /// Returns the edit as reviewed in each view of [`View::COMPARABLE`] that applies to it. A
-    /// *view* is a variant of the case that withholds some information.
+    /// Returns the edit as reviewed in each view that applies to it, and whose results can be
+    /// compared with the complete review.
     pub fn view_reviews(&self) -> &[(View, ReviewedEdit)] {
         let review = |view: View| {
             Some((

@@ -24,25 +24,28 @@ use crate::remedy_law::list_fixes;
 use crate::views::View;
 
 pub fn advice_is_safe_if_more_is_deployed_than_state_shows(case: &CaseRun) -> Violations {
+    // The views are derived from the edit as reviewed with all of its state.
     let complete = case.complete_review()?;
     let mut attempts = Vec::new();
     for view in View::WITH_MORE_DEPLOYED {
-        let Some(partial) = view.write(case, complete).map(ReviewedEdit::new) else {
+        let Some(reviewed_view) = view.write(case, complete).map(ReviewedEdit::new) else {
             continue;
         };
         // Check the help of both `check --since` and plain `check`.
-        let with_base = partial.check_since.findings.iter();
-        let with_base = with_base.map(|it| (&partial.check_since.snapshot, &it.finding));
-        let plain_findings = run(&partial.snapshot, &Settings::default());
-        let without_base = plain_findings.iter().map(|it| (&partial.snapshot, it));
+        let with_base = reviewed_view.check_since.findings.iter();
+        let with_base = with_base.map(|it| (&reviewed_view.check_since.snapshot, &it.finding));
+        let plain_findings = run(&reviewed_view.snapshot, &Settings::default());
+        let without_base = plain_findings
+            .iter()
+            .map(|it| (&reviewed_view.snapshot, it));
         for (snapshot, finding) in with_base.chain(without_base) {
             let danger = find_danger_in_help(snapshot, finding);
             attempts.push(Vec::from_iter(
                 danger.map(|it| format!("{view:?}: {it}: {}", finding.message())),
             ));
         }
-        for fix in list_fixes(case, &partial) {
-            let lost = list_lost_objects(&partial.snapshot, &fix);
+        for fix in list_fixes(case, &reviewed_view) {
+            let lost = list_lost_objects(&reviewed_view.snapshot, &fix);
             let describe =
                 |(stack, id)| format!(r#"{view:?}: "{}" loses {id} in {stack}"#, fix.title);
             attempts.push(lost.into_iter().map(describe).collect());
@@ -53,8 +56,8 @@ pub fn advice_is_safe_if_more_is_deployed_than_state_shows(case: &CaseRun) -> Vi
 
 /// Returns the reason why a finding's help is unsafe, or `None` if it is safe.
 ///
-/// Help for a conflict or for data loss must be a predefined [`Step`], because free-form text can't
-/// be checked.
+/// Help is either free-form text or a [`Step`], an enum of predefined advice. Help for a conflict
+/// or for data loss must be a `Step`, because free-form text can't be checked.
 fn find_danger_in_help(snapshot: &Snapshot, finding: &Finding) -> Option<&'static str> {
     let Some(step) = finding.text.help.as_ref()?.step() else {
         let needs_predefined_step = finding.conflict.is_some() || finding.is_data_loss();
@@ -70,8 +73,8 @@ fn find_danger_in_help(snapshot: &Snapshot, finding: &Finding) -> Option<&'stati
         // in the state.
         Step::Revise(revise) if matches!(revise.revision, Revision::CheckImport(_)) => None,
         Step::Revise(revise) if count_instances(snapshot, &revise.target) > 1 => {
-            // The help only says "change only that instance" if it knows that the block is shared.
-            // Even then, we only accept it when there is a base revision.
+            // Editing the block would affect its other instances too. That advice is only accepted
+            // from `check --since`, and only if it says to "change only that instance".
             let accounts_for_sharing = snapshot.revision.is_some() && revise.target.is_shared;
             (!accounts_for_sharing).then_some("edits the block of other instances")
         }
@@ -83,7 +86,7 @@ fn find_danger_in_help(snapshot: &Snapshot, finding: &Finding) -> Option<&'stati
     }
 }
 
-/// Counts the instances of the target's block in all stacks.
+/// Counts the instances, in all stacks, of the block that the advice says to edit.
 fn count_instances(snapshot: &Snapshot, target: &Target) -> usize {
     // Maps each instance, as `(stack, address)`, to the location of its block.
     let mut blocks = BTreeMap::new();

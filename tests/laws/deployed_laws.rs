@@ -1,11 +1,11 @@
 //! Tests five invariants which require that an edit is judged consistently, whatever is known about
-//! the deployment. Each is described on its function: `victim`, `knowledge`, `behind`, `applied`
-//! and `assumed`.
+//! the deployment. Each is a public function, whose comment starts with its short name.
 //!
 //! Suppose that stack `a` (the *owner*) deletes a topic that stack `b` (a *consumer*) reads.
 //! `check --since` must point out `b` whether or not state is available, after `a` has been
 //! applied, and on a branch that is behind its base. The tests compare the *complete* case, which
-//! has all of its state, with variants (*views*) that withhold some state or account IDs.
+//! has all of its state, with variants (*views*) that withhold some state or account IDs. A
+//! *review* of either is the result of `check --since`, whose `new_findings` the edit introduced.
 //!
 //! An invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
 //! case's violations, or `None` if it doesn't apply. A *row* is the analysis's record of one
@@ -104,8 +104,8 @@ pub fn affected_stack_is_still_named_without_state(case: &CaseRun) -> Violations
     let without_states = case.review_in(View::WithoutStates)?;
     let mut pairs = list_harmed_pairs(&with_states.new_findings);
     if case.base.is_none() && !pairs.is_empty() {
-        // Many synthetic cases only record the dependency in their state. It can't be found without
-        // state, so keep just the pairs that the configuration links too.
+        // This case has no explicit base revision, and many such cases only record the dependency
+        // in their state. Keep just the pairs whose dependency is also in the configuration.
         let base = without_states.edit.analyze_base();
         let links = all_links(&base.claims, configured_uses(&base));
         pairs.retain(|pair| {
@@ -220,7 +220,8 @@ pub fn outdated_branch_has_the_same_findings_as_its_merge(case: &CaseRun) -> Vio
         Edit::with_and_without_states(case)?,
     ) {
         let merged = summarize_findings(&reviewed.new_findings);
-        // Pretend that a colleague has since changed other blocks on the base branch.
+        // Pretend that a colleague has since changed other blocks on the base branch. `newer` holds
+        // the files as they now are on that branch.
         let newer = Some(edit.fall_behind()).filter(|it| !it.is_empty())?;
         let behind = summarize_findings(&review_branch(&edit.fixture, &edit.base_files, &newer));
         differences.extend(
@@ -285,6 +286,7 @@ fn apply_takeovers(stack: &Stack, before: &ReviewedEdit) -> bool {
         .iter()
         .filter(|it| it.stack() == Some(stack.id) && it.caused_harm() == Some(Harm::TakesOver))
     {
+        // Pair the instance that takes the object over with the one that managed it so far.
         let rows = finding.parties[0]
             .row()
             .zip(finding.conflict.as_ref().unwrap().consumer_rows().next());
@@ -354,6 +356,7 @@ pub fn affected_stack_is_still_named_after_the_apply(case: &CaseRun) -> Violatio
     let [known, unknown] = [View::WithoutConsumer, View::Profiles]
         .map(|view| unreported_after_apply(view.write(case, with_states)?));
     if let Some((known, unknown)) = known.zip(unknown) {
+        // These consumers only go unreported when their account is unknown.
         let missed = &(&unknown - &known) & &list_consumer_pairs(&findings);
         violations.extend(describe_unreported("applied with profiles", missed));
     }
@@ -374,6 +377,7 @@ fn is_compatible_shape(assumed: &OutputShape, real: &OutputShape) -> bool {
                     .zip(real)
                     .all(|(assumed, real)| is_compatible_shape(assumed, real))
         }
+        // The entries of a map or object are `(key, shape)` pairs.
         (Keyed(assumed), Keyed(real)) => {
             let mut pairs = assumed.iter().zip(real);
             assumed.len() == real.len()
@@ -385,7 +389,8 @@ fn is_compatible_shape(assumed: &OutputShape, real: &OutputShape) -> bool {
     }
 }
 
-/// Describes each value in the state assumed from `base` that the stack's real state contradicts.
+/// Works out the state that applying the revision `base` would have produced, and describes each
+/// value in it that the stack's real state contradicts.
 fn list_wrong_assumptions(base: &Snapshot, real: &Stack) -> Vec<String> {
     let (Some(old), Some(state)) = (base.stacks.get_lazy(real.id), &real.state) else {
         return Vec::new();
@@ -394,7 +399,8 @@ fn list_wrong_assumptions(base: &Snapshot, real: &Stack) -> Vec<String> {
     let mut wrong = Vec::new();
     for (address, assumed) in &applied.rows {
         let Some(record) = real.records().find(|it| it.row.address == *address) else {
-            // Recordings omit `terraform_data` resources, which only exist to consume a value.
+            // The states that were recorded from real runs omit `terraform_data` resources, which
+            // those cases only use to consume a value.
             if address.resource_type != "terraform_data" {
                 wrong.push(format!("{} has no {address}", real.id));
             }
@@ -412,6 +418,7 @@ fn list_wrong_assumptions(base: &Snapshot, real: &Stack) -> Vec<String> {
         {
             wrong.push(format!("{address} has other tags"));
         }
+        // Compare the arguments that can force replacement.
         for ((argument, guessed), (_, recorded)) in assumed
             .compared_arguments()
             .zip(record.row.compared_arguments())

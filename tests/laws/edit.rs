@@ -3,7 +3,8 @@
 //! would review it, and [`ReviewedEdit`] keeps both results.
 //!
 //! No Git repository is involved. The edited files are on disk, and their base revisions are kept
-//! in memory.
+//! in memory, in an `OlderFiles` map from path to contents. A `Fixture` is the workspace's
+//! temporary directory, and a `Snapshot` is an analysis of it.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -173,6 +174,7 @@ impl Edit {
 
     /// Returns the full result of `check --since`, including preexisting findings.
     pub fn check_since(&self) -> Review {
+        // The empty map means that the base branch has no newer changes.
         review_for_gate(&self.fixture, &self.base_files, &OlderFiles::new())
     }
 
@@ -193,8 +195,9 @@ impl Edit {
     /// Simulates a branch that is behind its base, because a colleague has changed the blocks that
     /// the edit doesn't touch.
     ///
-    /// Most of those blocks are replaced with an older version, in both the checkout and the merge
-    /// base. Returns the files at the tip of the base branch, which still has the original blocks.
+    /// The case's blocks are treated as the result of the colleague's change, so this invents older
+    /// versions of most of them, and puts those in the checkout and the merge base. Returns the
+    /// files at the tip of the base branch, which keeps the case's blocks.
     pub fn fall_behind(&mut self) -> OlderFiles {
         let snapshot = self.fixture.snapshot();
         let mut files_at_tip = OlderFiles::new();
@@ -279,8 +282,9 @@ pub struct ReviewedEdit {
     pub check_since: Review,
     /// The findings in `check_since` that are new.
     pub new_findings: Vec<Finding>,
+    /// What the editor shows.
     pub editor: EditorProblems,
-    /// The problems in `editor`, reduced for comparison.
+    /// The code, stacks, file and severity of each problem in `editor`.
     pub shown: ShownProblems,
 }
 

@@ -1,10 +1,13 @@
-//! Tests five invariants about what the editor shows for an edit. Each is described on its
-//! function: `review`, `gate`, `proof`, `window` and `edited-file`.
+//! Tests five invariants about what the editor shows for an edit. Each is a public function, whose
+//! comment starts with its short name.
 //!
 //! For example, if deleting a topic makes `check --since` fail because another stack reads it, the
 //! editor must show the same problem, in the file that the topic was deleted from. A *problem*
-//! groups the findings that one edit causes. Findings are compared by their *keys*, which have the
-//! form `(code, reported stack, involved stack)`.
+//! groups the findings that one edit causes.
+//!
+//! A `ReviewedEdit` holds both results. Its `new_findings` come from `check --since`, and `shown`
+//! lists what the editor shows as `(key, file, severity)`. A finding has one *key* for each stack
+//! that it involves, of the form `(code, stack it is reported in, involved stack)`.
 //!
 //! An invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
 //! case's violations, or `None` if it doesn't apply.
@@ -42,8 +45,8 @@ const OTHER_REPOSITORY: &str = indoc! {r#"
     #- unit/main.tf
 "#};
 
-/// Runs `check` on the edit with state, without state and without any setup, and labels each
-/// violation accordingly.
+/// Calls the closure for three setups: with state, without state, and with neither state nor stacks
+/// declared in `gantrycd.hcl`. Each violation is labeled with its setup.
 fn check_with_each_setup(
     case: &CaseRun,
     check: impl Fn(&ReviewedEdit) -> Violations,
@@ -148,7 +151,7 @@ pub fn assumed_state_never_downgrades_a_finding(case: &CaseRun) -> Violations {
                 })
             })
         };
-        // These are found without a base revision, so they assume nothing.
+        // Plain `check` reports these. It has no base revision, so it assumes nothing.
         let plain_findings =
             reviewed.editor.findings.all().filter(|it| {
                 it.severity >= Severity::Warning && it.involved_stacks().any(is_assumed)
@@ -209,7 +212,7 @@ pub fn unrelated_repository_in_the_window_does_not_affect_problems(case: &CaseRu
     })
 }
 
-/// `edited-file`: if only one file is edited, the editor shows every new problem in that file.
+/// `edited-file`: if only one file is edited, that file is where the editor shows each new problem.
 pub fn new_problems_are_shown_in_the_edited_file(case: &CaseRun) -> Violations {
     check_with_each_setup(case, |reviewed| {
         let ReviewedEdit {

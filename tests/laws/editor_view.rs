@@ -44,7 +44,7 @@ pub fn list_problems(editor: &EditorProblems) -> impl Iterator<Item = Problem<'_
         .flat_map(|file| file.problems)
 }
 
-/// Reduces the problems in all files to an [`ShownProblems`].
+/// Reduces the problems in all files to their keys, files and severities.
 pub fn summarize_problems(editor: &EditorProblems) -> ShownProblems {
     let mut shown = BTreeSet::new();
     for problem in list_problems(editor) {

@@ -1,10 +1,11 @@
 //! Tests three invariants which require that more evidence never hides a conflict between stacks.
-//! Each is described on its function: `plan`, `real-plan` and `evidence`.
+//! Each is a public function, whose comment starts with its short name.
 //!
 //! For example, if the configuration and state alone (the *prediction*) show that stack `a` breaks
 //! stack `b`, passing `--plan` must not make that warning disappear. The tests analyze a workspace
-//! with and without one piece of evidence, and compare the pairs of stacks that have an error or
-//! warning between them.
+//! with and without one piece of evidence, and compare the `Verdict`s. A verdict's
+//! `conflicting_pairs` are the pairs of stacks with an error or warning between them, and its
+//! `gaps` are what couldn't be checked.
 //!
 //! An invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
 //! case's violations, or `None` if it doesn't apply.
@@ -73,8 +74,9 @@ fn list_removals(snapshot: &Snapshot) -> BTreeSet<String> {
     removals
 }
 
-/// `real-plan`: a recorded plan never hides a predicted conflict. It doesn't add one either
-/// if the prediction left nothing unchecked and removes the same objects.
+/// `real-plan`: a plan recorded from Terraform or OpenTofu never hides a predicted conflict. If the
+/// prediction left nothing unchecked and removes the same objects, the plan adds no conflict
+/// either.
 pub fn recorded_plan_confirms_the_predicted_conflicts(case: &CaseRun) -> Violations {
     if case.plans.is_empty() {
         return None;

@@ -25,6 +25,7 @@ use super::verdict::{list_conflicting_pairs, list_missing};
 /// Tries each edited file in turn. Its version from before the edit is reconstructed from the
 /// state.
 pub fn output_filters_never_hide_a_new_conflict(case: &CaseRun) -> Violations {
+    // Skip the case unless plain `check` reports an error or warning between two of its stacks.
     if case.verdict_without_plans().conflicting_pairs.is_empty() {
         return None;
     }
@@ -48,9 +49,9 @@ fn check_filters(case: &CaseRun, fixture: &Fixture, file: &ConfigFile, older: &s
     let findings_before = checks::run(&before, &settings);
     let baseline = Baseline::new(&before, &findings_before);
     fs::write(&file.path, file.source().text()).unwrap();
-    let added =
+    let new_conflicts =
         &case.verdict_without_plans().conflicting_pairs - &list_conflicting_pairs(&findings_before);
-    if added.is_empty() {
+    if new_conflicts.is_empty() {
         return None;
     }
 
@@ -74,7 +75,7 @@ fn check_filters(case: &CaseRun, fixture: &Fixture, file: &ConfigFile, older: &s
     ];
     let missing = filters.map(|(filter, findings)| {
         let label = format!("for {}, {filter} hides", snapshot.relative(&file.path));
-        list_missing(&label, &added, &list_conflicting_pairs(&findings))
+        list_missing(&label, &new_conflicts, &list_conflicting_pairs(&findings))
     });
     Some(missing.concat())
 }

@@ -90,7 +90,8 @@ fn list_reactions(case: &CaseRun, complete: &ReviewedEdit) -> Vec<Reaction> {
     reactions
 }
 
-/// Does the least that a problem's help asks for, if that can be done mechanically.
+/// Does the least that a problem's help asks for, if that can be done mechanically. A [`Step`] is
+/// the structured form of that help.
 fn follow_help(snapshot: &Snapshot, problem: &Problem) -> Option<Reaction> {
     let step = problem.text.step()?;
     let mut kept_blocks = BTreeSet::new();
@@ -130,8 +131,8 @@ fn follow_help(snapshot: &Snapshot, problem: &Problem) -> Option<Reaction> {
         }
         // "Stop using the object": delete the blocks that use it in the other stacks.
         Step::Add(Add::Update(_, ConsumerUpdate::StopUsing(_) | ConsumerUpdate::StopUsingAll)) => {
-            // A user who deletes a resource expects to lose its data, but one who only changes its
-            // `for_each` key doesn't.
+            // If the original edit only changed a `for_each` key, the user expects to keep the
+            // resource's data. A user who deleted the resource doesn't.
             let causes = problem.findings().filter_map(causing_row);
             let renamed = causes.filter(|row| gains_instance(snapshot, *row));
             kept_blocks.extend(renamed.map(|row| block_name(snapshot.address(row))));
@@ -158,6 +159,7 @@ fn follow_help(snapshot: &Snapshot, problem: &Problem) -> Option<Reaction> {
 /// `ignore_changes` when it creates an object, so this must never make the check pass.
 fn add_ignore_changes(snapshot: &Snapshot, finding: &Finding) -> Option<Reaction> {
     let cause = causing_row(finding).filter(|_| finding.severity >= Severity::Warning)?;
+    // The consumers are the resources that are harmed.
     let mut consumers = finding.conflict.as_ref()?.consumers.iter();
     if snapshot.row(cause).change.action != Action::Create || consumers.all(|it| it.is_new) {
         return None;
@@ -219,8 +221,8 @@ fn list_lost_data(snapshot: &Snapshot, kept_blocks: &BTreeSet<BlockName>) -> Vec
     lost
 }
 
-/// Lists the objects that a stack kept `before` the reaction, that it removes from its state
-/// `after` it, and that another stack imports.
+/// Lists the objects that the reaction hands over to another stack: their owner would have kept
+/// them, but now removes them from its state while another stack imports them.
 fn list_takeovers(before: &Snapshot, after: &Snapshot) -> Vec<String> {
     let rows = || {
         let stacks = after.stacks.plan_all();
@@ -262,8 +264,8 @@ fn block_name(address: &Address) -> BlockName {
     (address.resource_type.to_string(), address.name.to_string())
 }
 
-/// Returns the resource instance that causes a finding's conflict, if the finding is reported on
-/// that side and in this repository.
+/// Returns the resource instance that causes a finding's conflict. Returns `None` if the finding is
+/// reported on an affected resource instead, or if the cause is in another repository.
 fn causing_row(finding: &Finding) -> Option<RowRef> {
     let row = finding.conflict.as_ref()?.causing_row()?;
     (finding.is_cause() && !row.stack.is_elsewhere()).then_some(row)

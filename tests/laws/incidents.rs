@@ -1,10 +1,15 @@
 //! Runs the `gantrycd-ls` binary on the *incidents* in `tests/data/cases/incidents`. Each
 //! `KIND.txt` is a workspace in which one stack is about to break another, so `check` must fail.
-//! The file ends with an `#- EXPECT` section, whose lines have the form
-//! `finding in DIRECTORY naming "TEXT"`.
+//! The file ends with the expected findings. For example, this section requires an error or warning
+//! under `live/search` that mentions `live/payments`:
 //!
-//! `KIND-quiet.txt` is a harmless lookalike. Its section contains just the word `quiet`, and
-//! `check` must pass.
+//! ```text
+//! #- EXPECT
+//! finding in live/search naming "live/payments"
+//! ```
+//!
+//! `KIND-quiet.txt` is a harmless lookalike. Its `EXPECT` section contains just the word `quiet`,
+//! and `check` must pass.
 
 use std::path::Path;
 use std::process::Command;

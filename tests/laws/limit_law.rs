@@ -1,7 +1,8 @@
 //! Tests the `limit` invariant: hitting an analysis limit never turns a warning into a clean pass.
-//! With any limit set very low, a case must either keep its warnings and errors or report that
-//! limit. For example, if a duplicate is missed because no module calls may be followed, the output
-//! must mention the limit on module calls.
+//! Limits cap the work spent on a workspace, such as how deeply module calls are followed. With any
+//! limit set very low, a case must either keep its warnings and errors or report that limit. For
+//! example, if a duplicate is missed because no module calls may be followed, the output must
+//! mention the limit on module calls.
 //!
 //! Limits apply to the whole process, so the test binary starts itself again for each set of
 //! lowered limits.

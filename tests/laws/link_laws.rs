@@ -1,5 +1,5 @@
-//! Tests two invariants about dependencies between stacks, `graph` and `destroyed-text`, by
-//! checking the findings against a second source.
+//! Tests two invariants about dependencies between stacks. `destroyed-text` compares the findings
+//! with a text search of the state files, and `graph` compares them with the dependency graph.
 //!
 //! Suppose that stack `a` (the *owner*) destroys a queue whose ARN appears in the state of stack
 //! `b` (a *consumer*). A plain text search of the state files finds that ARN, so a finding must
@@ -105,8 +105,8 @@ fn contains_string(value: &Value, text: &str) -> bool {
     }
 }
 
-/// Lists the ARNs, IDs and names that a stack's next apply destroys, except those shared with
-/// another of its resources that isn't destroyed.
+/// Lists the ARNs, IDs and names of the resources that a stack's next apply destroys. A string is
+/// left out if it also belongs to a resource that the stack keeps.
 fn list_destroyed_texts(stack: &Stack) -> Vec<String> {
     let (mut destroyed, mut kept) = (Vec::new(), Vec::new());
     let resources = read_resources(stack);

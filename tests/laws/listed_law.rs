@@ -4,7 +4,7 @@
 //! edit as not checked.
 //!
 //! The tests compare the *complete* case with its *views*: variants that withhold some information,
-//! such as state, account IDs or a variable's value.
+//! such as state, account IDs or a variable's value. A *review* is the result of `check --since`.
 //!
 //! An invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
 //! case's violations, or `None` if it doesn't apply.
@@ -35,7 +35,8 @@ pub fn harmful_edit_is_reported_or_listed_as_not_checked(case: &CaseRun) -> Viol
             silent_variants.push(*view);
         }
     }
-    // The reviews of these views aren't cached, so make them here.
+    // `view_reviews` leaves out the views with unknown variable values or extra deployments, so
+    // review those here.
     for view in [View::WITH_UNKNOWN_VALUES, View::WITH_MORE_DEPLOYED].concat() {
         if let Some(edit) = view.write(case, complete)
             && passes_silently(&edit, &edit.check_since())
@@ -46,8 +47,9 @@ pub fn harmful_edit_is_reported_or_listed_as_not_checked(case: &CaseRun) -> Viol
     Some(describe_silence(&silent_variants, finding))
 }
 
-/// `toggle`: the same holds if the edit switches a block off, for example with `count = 0`, instead
-/// of deleting it.
+/// `toggle`: if deleting a block causes a finding, then switching it off instead, for example with
+/// `count = 0`, must also be reported or listed as not checked. Each [`Toggle`] is one way to do
+/// so.
 pub fn switched_off_block_is_reported_or_listed_as_not_checked(case: &CaseRun) -> Violations {
     let complete = case.complete_review()?;
     let finding = complete.new_findings.iter().max_by_key(|it| it.severity)?;
@@ -85,6 +87,7 @@ pub fn list_unchecked(edit: &Edit, review: &Review, change: &ChangeReach) -> Vec
         return Vec::new();
     }
     let snapshot = edit.fixture.snapshot();
+    // Name every edit, rather than only the first few.
     let names_all = true;
     UncheckedLines::new(
         &Advisor::new(&snapshot),
@@ -97,6 +100,7 @@ pub fn list_unchecked(edit: &Edit, review: &Review, change: &ChangeReach) -> Vec
 
 /// Whether `check --since` prints neither a finding nor a line about something it didn't check.
 fn passes_silently(edit: &Edit, review: &Review) -> bool {
+    // First, look for new findings, and for anything that the review itself couldn't check.
     if !list_new(review).is_empty() || !review.gaps.is_empty() {
         return false;
     }

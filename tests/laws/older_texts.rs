@@ -35,8 +35,9 @@ pub fn list_older_texts(snapshot: &Snapshot) -> Vec<(&ConfigFile, String)> {
         let state = read_state(stack).unwrap_or_default();
         let mut deleted_blocks = restore_blocks(stack, &state);
         let files = stack.module().unwrap().files.iter();
+        // JSON files have no HCL syntax tree, and are skipped.
         for file in files.filter(|file| file.syntax().is_some()) {
-            // `take` leaves nothing for the remaining files.
+            // Only the first file receives the deleted blocks, because `take` empties the string.
             let older = undo_edits(file, &state) + &std::mem::take(&mut deleted_blocks);
             if older != file.source().text() {
                 texts.push((&**file, older));

@@ -26,7 +26,7 @@ pub fn predict_plan(snapshot: &Snapshot, stack: &Stack) -> Option<Value> {
     let (mut prior_modules, mut changes) = (Vec::new(), Vec::new());
     for row in stack.rows.unpack_all() {
         let address = row.planned_address();
-        // The analysis reads these outputs from the upstream stack's own state.
+        // A plan needn't include remote state, which the analysis reads from the upstream stack.
         if address.resource_type == "terraform_remote_state" {
             continue;
         }
@@ -44,6 +44,7 @@ pub fn predict_plan(snapshot: &Snapshot, stack: &Stack) -> Option<Value> {
         // The state writes this as `provider["SOURCE"]`.
         let provider = resource["provider"].as_str()?.split('"').nth(1)?;
         let has_sensitive_attributes = instance["sensitive_attributes"].get(0).is_some();
+        // `identity_after` says whether the instance refers to the same object after the apply.
         match (address.mode, &row.change.identity_after) {
             // Sensitive values and `moved` blocks aren't supported.
             _ if has_sensitive_attributes || *address != row.address => return None,

@@ -1,8 +1,11 @@
 //! Tests that `check` prints exactly the same output with and without its cache as files change.
 //!
 //! The files of a small workspace each have several versions, and every step switches one file to
-//! another version. The test first goes through all versions in order, and then picks them at
-//! random. `GANTRYCD_SOAK_CHECKS` sets the number of random steps.
+//! another version. For example, `reads-file/name.txt`, from which a stack reads its bucket name,
+//! is first missing, then contains `logs`, and then `more`.
+//!
+//! The test first goes through all versions in order, and then picks them at random.
+//! `GANTRYCD_SOAK_CHECKS` sets the number of random steps.
 
 mod versions;
 
@@ -21,7 +24,7 @@ use crate::soak::number_from_environment;
 /// The result of a cached run of `check`.
 struct CachedRun {
     output: String,
-    /// How many stacks had to be planned, which means predicting their next apply.
+    /// How many stacks were *planned*: their next apply was predicted, not read from the cache.
     stacks_planned: usize,
 }
 
@@ -105,17 +108,19 @@ fn check_prints_the_same_output_with_and_without_the_cache() {
     for (file, text) in FIXED_FILES {
         workspace.write(file, &Version::Text((*text).into()));
     }
+    // These stacks need a state, even an empty one, or they wouldn't be planned at all.
     for stack in EMPTY_STACKS {
         workspace.write(&format!("{stack}/terraform.tfstate"), &state(stack, &[]));
     }
     for (file, versions) in &files {
         workspace.write(file, &versions[0]);
     }
+    // Files that changed in the last two seconds aren't cached, so wait for them to age.
     wait_until_cacheable();
     let first = workspace.compare("json", "first check");
     let (mut last_output, stack_count) = (first.output, first.stacks_planned);
-    // Only the two stacks with a duplicate are planned again. The other formats would also plan the
-    // stacks that their fixes affect.
+    // With a warm cache, only `a` and `b` are planned again, because they manage the same bucket.
+    // This uses the text format, since JSON and SARIF also plan the stacks that quick fixes affect.
     assert_eq!(workspace.compare("text", "second check").stacks_planned, 2);
     workspace.compare("sarif", "third check");
 
@@ -146,8 +151,7 @@ fn check_prints_the_same_output_with_and_without_the_cache() {
         let (file, versions) = &files[random.below(files.len())];
         let number = random.below(versions.len());
         workspace.write(file, &versions[number]);
-        // Files that changed in the last two seconds aren't cached, so sometimes wait for them to
-        // age.
+        // Wait only now and then, to cover both cacheable and freshly changed files.
         if step % 10 == 0 {
             wait_until_cacheable();
         }

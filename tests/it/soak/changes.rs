@@ -13,7 +13,8 @@ use crate::soak::disk::Disk;
 use crate::soak::edits::SNIPPETS;
 use crate::soak::script::{Script, is_state};
 
-/// Contents for `gantrycd.hcl`, some of them deliberately invalid.
+/// Contents for `gantrycd.hcl`: two valid `checks` blocks, an unclosed one, two variables that hold
+/// malformed realms, and an empty string, which stands for deleting the file.
 const SETTINGS: [&str; 6] = [
     indoc! {r#"
         checks {
@@ -51,6 +52,7 @@ impl Script {
         let states: Vec<_> = self.disk.original.keys().cloned().collect();
         let states: Vec<_> = states.into_iter().filter(|it| is_state(it)).collect();
         let (to, from) = (self.pick(&states)?, self.pick(&states)?);
+        // One time in three, use the state of the randomly chosen stack `from`.
         let mut content = match self.random.below(3) {
             0 => self.disk.original[&from].clone(),
             _ => self.disk.original[&to].clone(),

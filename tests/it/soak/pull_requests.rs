@@ -2,8 +2,8 @@
 //! next apply of) the stacks that it affects. The work is measured with the counters of `--stats`.
 //!
 //! The generated workspace has no duplicates, and its stacks read each other's outputs and
-//! parameters. Each `PullRequest` is a typical edit, such as changing an argument of a stack that
-//! many others read (the *owner*) or of one of those readers.
+//! SSM parameters. Each `PullRequest` is a typical edit to a stack that many others read (the
+//! *owner*), to one of those *readers*, or to a shared module.
 
 use std::path::Path;
 use std::process::{Command, Output};
@@ -42,8 +42,10 @@ fn count(output: &Output, name: &str) -> usize {
 #[test]
 #[ignore = "slow"]
 fn cached_check_of_a_pull_request_plans_only_the_affected_stacks() {
+    // Use 100 stacks if slow tests are enabled, or else 20.
     let stacks = full_or(100, 20);
     let shape = Shape {
+        // The average number of resource instances in a state.
         rows_per_stack: 30,
         state_bytes: 72_000,
         largest_file: 5_000,
@@ -53,6 +55,7 @@ fn cached_check_of_a_pull_request_plans_only_the_affected_stacks() {
     let is_kept_after_test = false;
     let workspace = SavedWorkspace::new(shape, is_kept_after_test).unwrap();
     commit_all(workspace.root()).unwrap();
+    // Fill a cache directory next to the workspace, as CI would on the default branch.
     let base_cache = workspace.beside("cache").unwrap();
     let cold_run = check(&workspace, Some(&base_cache), &[]);
     // A resource is "unpacked" when it is decoded from the compact form in which state is kept.
@@ -61,7 +64,7 @@ fn cached_check_of_a_pull_request_plans_only_the_affected_stacks() {
         2 * count(&cold_run, "resources unpacked") <= 3 * count(&cold_run, "resources"),
         "{cold_run:?}"
     );
-    // If nothing has changed, everything comes from the cache.
+    // `plans` counts how often a stack is planned. If nothing has changed, none needs to be.
     assert_eq!(
         count(&check(&workspace, Some(&base_cache), &[]), "plans"),
         0
@@ -86,7 +89,8 @@ fn cached_check_of_a_pull_request_plans_only_the_affected_stacks() {
         // Pick the counter to check and its limit, which grows with the number of stacks that the
         // change reaches.
         let (name, limit) = match pull_request {
-            // These edits affect no other stack, so most resources must stay packed.
+            // Editing a display name or adding an unused output affects no other stack, so most
+            // resources must stay packed. Four plans are the allowance for the edited stack.
             PullRequest::OwnerArgument | PullRequest::ReaderArgument | PullRequest::NewOutput => {
                 let unpacked = count(&cached, "resources unpacked");
                 assert!(
@@ -97,11 +101,12 @@ fn cached_check_of_a_pull_request_plans_only_the_affected_stacks() {
             }
             // Allow two more plans for each stack that reads the deleted topic.
             PullRequest::Deletion => ("plans", 4 + 2 * CONSUMER_COUNT),
-            // One stack in 20 reads the changed value.
+            // One stack in 20 reads the changed parameter or output, so allow two more for each.
             PullRequest::ParameterValue | PullRequest::OutputValue => {
                 ("plans", 4 + 2 * stacks / 20)
             }
-            // Allow twice the share of the cold run's work that falls to the module's callers.
+            // A third of the stacks call the edited module, so should need about a third of the
+            // cold run's work on evaluating expressions. Allow twice that.
             PullRequest::ModuleTag | PullRequest::ModuleComment => (
                 "evaluation steps",
                 2 * count(&cold_run, "evaluation steps") * count_callers(stacks) / stacks,

@@ -20,7 +20,8 @@ use crate::soak::generate::Random;
 /// The maximum number of open documents.
 const MAX_OPEN: usize = 6;
 
-/// Longer than the server delays an analysis, and than its interval for polling Git.
+/// The longest pause between steps. It exceeds both the server's delay before an analysis and its
+/// interval for polling Git, so that some pauses trigger them.
 const MAX_PAUSE_MILLISECONDS: usize = 1500;
 
 // LSP error codes, and the `MessageType` of an error.
@@ -34,6 +35,7 @@ pub struct Script {
     pub(super) disk: Disk,
     /// The workspace folders that are currently open.
     folders: BTreeSet<&'static str>,
+    /// Whether the server watches files itself, or the client reports changes to it.
     pub file_events: FileEvents,
     /// Whether the server's background job, which compares stacks, is paused.
     is_job_held: bool,
@@ -164,6 +166,7 @@ impl Script {
                 );
             }
         }
+        // These are the remaining messages from the server, such as its log.
         for message in self.editor.take_all() {
             assert_ne!(message["params"]["type"], ERROR_MESSAGE, "{message}");
         }
@@ -294,7 +297,7 @@ impl Script {
         Some(format!("removed the folder {folder}"))
     }
 
-    /// Reports a change of a file that has not changed.
+    /// Tells the server that a file has changed, although it hasn't.
     fn report_unchanged_file(&mut self) -> Option<String> {
         let file = self.pick(&self.disk.all_files())?;
         self.editor.report_files(&[&file]);

@@ -51,7 +51,7 @@ fn list_literals(code: &str) -> BTreeSet<String> {
 }
 
 #[test]
-fn advice_snapshot_matches_the_help_text_in_the_source() {
+fn every_piece_of_advice_to_users_is_recorded_in_the_snapshot_file() {
     let mut snapshot = String::new();
     // `texts` maps the path of each file in `src`, `docs` and `editors` to its contents.
     for (file, code) in texts().iter().filter(|(file, _)| file.ends_with(".rs")) {
@@ -75,7 +75,7 @@ fn advice_snapshot_matches_the_help_text_in_the_source() {
 }
 
 #[test]
-fn risky_instructions_are_distinguished_from_descriptions() {
+fn risky_advice_detector_matches_destructive_instructions_but_not_descriptions() {
     for text in [
         "undo the edit",
         "keep it, or delete it",

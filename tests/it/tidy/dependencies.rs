@@ -21,7 +21,7 @@ fn list_crates(kinds: &str) -> BTreeSet<String> {
 }
 
 #[test]
-fn dev_dependencies_enable_no_extra_features_in_the_product() {
+fn dev_dependencies_enable_no_extra_cargo_features_in_regular_dependencies() {
     let (product, tests) = (list_crates("normal,build"), list_crates("normal,build,dev"));
     // Make sure that the output was parsed, so that the test can't pass vacuously.
     assert!(product.iter().any(|line| line.starts_with("tokio ")));

@@ -190,7 +190,7 @@ fn json_reference_documents_every_output_field() {
 }
 
 #[test]
-fn json_reference_documents_every_reason_code() {
+fn json_reference_documents_every_reason_for_a_planned_action_or_missing_identity() {
     let page = fs::read_to_string(repository().join("docs/reference/json.md")).unwrap();
     // A reason code explains a resource's predicted action, or why it has no identity. The codes
     // are read from the match arms that name each variant of these two enums.

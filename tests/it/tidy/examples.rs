@@ -36,7 +36,7 @@ fn list_examples(folder: &str) -> Vec<(PathBuf, Vec<String>)> {
 }
 
 #[test]
-fn examples_in_engine_module_headers_are_valid_hcl() {
+fn hcl_examples_in_the_doc_comments_of_engine_modules_parse() {
     let mut errors = Vec::new();
     for (path, examples) in list_examples("engine") {
         for error in examples.iter().filter_map(|it| hcl::parse(it).err()) {
@@ -47,7 +47,7 @@ fn examples_in_engine_module_headers_are_valid_hcl() {
 }
 
 #[test]
-fn each_top_level_module_of_the_plan_crate_starts_with_an_example() {
+fn each_top_level_module_of_the_plan_crate_has_an_hcl_example_in_its_doc_comment() {
     let mut top_level_modules = list_examples("engine/plan");
     top_level_modules
         .retain(|(path, _)| path.parent().unwrap().ends_with("plan") && !path.ends_with("lib.rs"));

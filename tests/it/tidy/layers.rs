@@ -81,7 +81,7 @@ const SIDE_EFFECT_LAYERS: &[&str] = &["base/programs", "base/https", "inputs/git
 /// The folders that contain several crates.
 const CRATE_GROUPS: &[&str] = &["engine", "features"];
 
-/// The folders of `engine/plan`. Each may only use those before it, which rules out import cycles.
+/// The layers within `engine/plan`, from lowest to highest. Ordering them rules out import cycles.
 const PLAN_FOLDERS: &[&str] = &[
     "model",
     "evaluation",
@@ -96,7 +96,7 @@ const PLAN_FOLDERS: &[&str] = &[
     "assumed",
 ];
 
-/// The folders of `engine/claims`, in dependency order.
+/// The layers within `engine/claims`, from lowest to highest.
 const CLAIM_FOLDERS: &[&str] = &[
     "model",
     "index",
@@ -108,7 +108,7 @@ const CLAIM_FOLDERS: &[&str] = &[
     "published",
 ];
 
-/// The folders of `engine/analysis`, in dependency order.
+/// The layers within `engine/analysis`, from lowest to highest.
 const ANALYSIS_FOLDERS: &[&str] = &[
     "model",
     "sole_owner",
@@ -120,7 +120,7 @@ const ANALYSIS_FOLDERS: &[&str] = &[
     "coverage",
 ];
 
-/// The folders of `engine/checks`, in dependency order.
+/// The layers within `engine/checks`, from lowest to highest.
 const CHECK_FOLDERS: &[&str] = &[
     "model", "fixes", "remedies", "evidence", "rules", "run", "review", "problems",
 ];
@@ -139,7 +139,8 @@ impl SourceFile {
 
     /// Returns the source without its tests and comments.
     fn product_code(&self) -> String {
-        // Clippy forbids items after a test module, so everything from there on can be dropped.
+        // Matches the start of `mod tests`, or of `mod internals`, which exports items for tests.
+        // These come last in a file, so everything from there on can be dropped.
         static TESTS: LazyLock<Regex> = LazyLock::new(|| {
             Regex::new(r"(?m)^(#\[cfg\((all\()?test\b.*\]\r?\nmod tests|pub mod internals) \{")
                 .unwrap()
@@ -199,8 +200,8 @@ impl SourceFile {
         let is_forbidden = |other: &usize| {
             let separates =
                 |(user, used): &(&str, &str)| self.is_in(user) && is_in(LAYERS[*other], used);
-            // A file that only groups layers, such as a crate root, has no rank and may not use
-            // any.
+            // A file that only groups layers, such as a crate root, has the rank `None`. That is
+            // lower than every other rank, so the file may not use any layer.
             Some(*other) > rank(&self.module) || FORBIDDEN_PAIRS.iter().any(separates)
         };
         let items = self.used_items();
@@ -253,7 +254,7 @@ fn source_files() -> Vec<SourceFile> {
 }
 
 #[test]
-fn each_layer_uses_only_those_before_it() {
+fn no_source_folder_imports_from_a_higher_layer() {
     let files = source_files();
     let mut errors = Vec::new();
     for file in &files {
@@ -273,23 +274,23 @@ fn each_layer_uses_only_those_before_it() {
 }
 
 #[test]
-fn each_folder_of_the_plan_crate_uses_only_those_before_it() {
+fn no_module_in_the_plan_crate_depends_on_a_higher_layer() {
     assert_order_of_folders("engine/plan/", PLAN_FOLDERS);
 }
 
 #[test]
-fn each_folder_of_the_checks_crate_uses_only_those_before_it() {
+fn no_module_in_the_checks_crate_depends_on_a_higher_layer() {
     assert_order_of_folders("engine/checks/", CHECK_FOLDERS);
 }
 
 #[test]
-fn each_folder_of_the_claims_crate_uses_only_those_before_it() {
+fn no_module_in_the_claims_crate_depends_on_a_higher_layer() {
     assert_order_of_folders("engine/claims/", CLAIM_FOLDERS);
     assert_methods_stay_in("engine/claims/index", "ClaimIndex");
 }
 
 #[test]
-fn each_folder_of_the_analysis_crate_uses_only_those_before_it() {
+fn no_module_in_the_analysis_crate_depends_on_a_higher_layer() {
     assert_order_of_folders("engine/analysis/", ANALYSIS_FOLDERS);
     assert_methods_stay_in("engine/analysis/snapshot", "Snapshot");
 }
@@ -422,7 +423,8 @@ fn only_the_command_line_sends_requests_to_github() {
     let mut files = source_files();
     files.retain(|file| client.is_match(&file.text));
     assert!(!files.is_empty());
-    // `fetch` has its own HTTP client for downloading state.
+    // The first two implement the `github` commands. The last two only match because they also use
+    // an HTTP client, for example to download state.
     let allowed = [
         "features/github_sync/api",
         "cli/github",
@@ -440,6 +442,8 @@ fn analysis_layers_never_run_programs_or_send_requests() {
     let mut files = source_files();
     files.retain(|file| file.used_items().iter().any(|item| has_side_effects(item)));
     assert!(!files.is_empty());
+    // The analysis consists of the layers up to `views/ide`. Only higher layers, and the
+    // side-effect layers themselves, may be among these files.
     for file in files {
         let is_above_views = rank(&file.module) > rank("views/ide");
         assert!(
@@ -452,7 +456,7 @@ fn analysis_layers_never_run_programs_or_send_requests() {
 
 /// Running Git anywhere else would bypass the safeguards in `Git::command`.
 #[test]
-fn only_one_module_starts_git() {
+fn only_the_git_module_spawns_git_processes() {
     let mut files = source_files();
     files.retain(|file| file.product_code().contains("\"git\""));
     let modules = Vec::from_iter(files.iter().map(|file| &file.module));
@@ -479,6 +483,7 @@ fn plan_crate_contains_no_cloud_specific_code() {
 /// Cargo's test discovery is turned off, so an undeclared file would be skipped silently.
 #[test]
 fn every_test_file_and_folder_is_declared_in_a_test_binary() {
+    // Each folder of tests, and the file that must declare its entries.
     for (folder, list) in [
         ("tests", "Cargo.toml"),
         ("tests/it", "tests/it/main.rs"),
@@ -508,7 +513,7 @@ fn read_cargo_metadata() -> Json {
 }
 
 #[test]
-fn only_the_cli_and_the_server_depend_on_the_feature_crates() {
+fn only_the_cli_and_the_server_depend_on_crates_in_the_features_folder() {
     let is_below = |path: &Json, folder: &str| {
         let path = Path::new(path.as_str().unwrap_or_default());
         path.starts_with(repository().join(folder))
@@ -536,7 +541,7 @@ fn only_the_cli_and_the_server_depend_on_the_feature_crates() {
 
 /// `cargo test` silently skips the tests of a crate that isn't a default member.
 #[test]
-fn each_crate_is_a_default_member() {
+fn every_crate_is_a_default_member_of_the_cargo_workspace() {
     let metadata = read_cargo_metadata();
     let count = |key: &str| metadata[key].as_array().unwrap().len();
     assert_eq!(
@@ -570,11 +575,11 @@ fn crates_whose_test_harness_is_disabled_contain_no_inline_tests() {
     }
 }
 
-/// Advice that changes state can orphan an object if it is given in the wrong situation, so it is
-/// confined to the modules that check the evidence first. A `Remedy` permits a finding to offer
-/// such a fix.
+/// Advice such as `state rm` can orphan an object if it is given in the wrong situation, so it is
+/// confined to the modules that first check whether it is safe. So is assigning a `Remedy`, the
+/// value that lets a finding offer this kind of advice as a quick fix.
 #[test]
-fn state_changing_advice_appears_only_in_the_remedy_and_fix_modules() {
+fn advice_to_modify_terraform_state_appears_only_in_the_modules_that_build_fixes() {
     let commands = Regex::new(concat!(
         r"-reconfigure|-migrate-state|state (push|rm|mv)",
         r"|lifecycle \{ destroy = false",

@@ -65,7 +65,7 @@ fn line_width_is_measured_in_characters_and_ignores_comments() {
 /// A module should be `NAME.rs` rather than `NAME/mod.rs`. Clippy's `mod_module_files` lint
 /// enforces that in `src`, but deliberately skips `tests`.
 #[test]
-fn mod_rs_is_only_used_in_folders_shared_between_binaries() {
+fn tests_and_benchmarks_use_mod_rs_files_only_for_modules_shared_between_binaries() {
     let files = ["benches", "tests"].into_iter().flat_map(rust_files);
     let mut found: Vec<_> = files
         .filter_map(|(path, _)| Some(path.strip_suffix("/mod.rs")?.to_owned()))

@@ -1,10 +1,13 @@
 //! Generates three files from the definitions of the settings in `src`, and tests that the
 //! committed copies are up to date: `docs/reference/settings.md`, the table of keys in
-//! `docs/guide/github.md`, and the settings in the VS Code extension's `package.json`.
+//! `docs/guide/github.md`, and the settings in the VS Code extension's `package.json`. Also tests
+//! that the examples on the settings page are valid.
 //!
 //! After changing a setting, run `GANTRYCD_REGENERATE=1 cargo test --test it settings_reference` to
-//! rewrite them. A `SettingsKey` defines one setting, with its name, type (`value`) and description
-//! (`about`). `keys.within(key)` returns the settings nested in it.
+//! rewrite the files.
+//!
+//! A `SettingsKey` defines one setting, with its name, type (`value`) and description (`about`).
+//! `keys.within(key)` returns the settings nested in it.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -63,7 +66,7 @@ fn editor_example() -> Value {
 }
 
 #[test]
-fn settings_page_is_up_to_date() {
+fn generated_settings_reference_page_is_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference/settings.md");
     let page = settings_page();
     if std::env::var_os("GANTRYCD_REGENERATE").is_some() {
@@ -73,7 +76,7 @@ fn settings_page_is_up_to_date() {
 }
 
 #[test]
-fn key_table_in_the_github_guide_is_up_to_date() {
+fn generated_table_of_settings_in_the_github_guide_is_up_to_date() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/guide/github.md");
     let old = std::fs::read_to_string(&path).unwrap();
     // Everything after the page's first HTML comment is generated.
@@ -306,7 +309,8 @@ fn settings_page() -> String {
 /// Renders a Markdown table row with an anchor for each setting, including nested ones.
 fn setting_rows(keys: SettingsKeys, prefix: &str) -> Vec<String> {
     let mut distinct = Vec::from_iter(keys.iter().map(|(_, key)| key));
-    // All check codes share one key, which should only be listed once.
+    // Every check, such as `checks.duplicate-identity`, has the same `SettingsKey`, so list it
+    // once.
     distinct.dedup_by_key(|key| key.name);
     let mut rows = Vec::new();
     for key in distinct {

@@ -67,7 +67,7 @@ fn texts_for_users(file: &str, text: &str) -> Vec<String> {
 /// Returns the `--help` output of a command and of all its subcommands.
 fn help_texts(command: &[&str]) -> Vec<String> {
     let help = crate::cli::run(&in_repository(""), &[command, &["--help"]].concat()).out;
-    // The help lists each subcommand on a line of the form ` NAME DESCRIPTION`.
+    // The help lists each subcommand on an indented line, followed by its description.
     let subcommand = Regex::new("(?m)^  ([a-z-]+)  ").unwrap();
     let names = subcommand
         .captures_iter(&help)

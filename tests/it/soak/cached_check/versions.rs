@@ -4,7 +4,7 @@
 //!
 //! Stacks `a` and `b` both manage the bucket `logs`. Most other stacks get a bucket name from one
 //! kind of input, such as a symlink or a variable file. Changing that name to or from `logs` adds
-//! or removes a duplicate.
+//! or removes a duplicate. Start reading at [`changing_files`].
 
 use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
@@ -172,7 +172,8 @@ const MODULE_QUEUE: &str = indoc! {r#"
       name = "jobs"
     }
 "#};
-/// Declares the realm `twowords`, which the fix for the module's malformed realm suggests.
+/// Uses the realm `twowords`. One version of `module/main.tf` has the malformed realm `two words`,
+/// so its quick fix can suggest this similar one.
 const SIMILAR_REALM: &str = indoc! {r#"
     resource "aws_s3_bucket" "b" {
       bucket = "realm"
@@ -235,7 +236,8 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
                 ]),
             ],
         ),
-        // These versions all have the same size, so the size can't reveal the change.
+        // The bucket's name changes from `logs` to `gone` and back. Both have four letters, so the
+        // file's size can't reveal the change.
         (
             "b/terraform.tfstate",
             vec![
@@ -262,10 +264,12 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
                 text(&[MODULE_QUEUE, &vpc_with_realm("\"two words\"")]),
             ],
         ),
+        // Add a valid realm that resembles the module's malformed one.
         (
             "realms/main.tf",
             vec![text(&[BACKEND]), text(&[BACKEND, SIMILAR_REALM])],
         ),
+        // This file and the next two each supply a bucket name, which is `logs` in one version.
         (
             "linked/link.tf",
             vec![
@@ -286,6 +290,7 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
             ".github/workflows/apply.yml",
             vec![workflow("fine"), workflow("a/b"), workflow("a/b/c")],
         ),
+        // A Terragrunt input, and then cached state, changes a bucket name to `logs`.
         (
             "units/root.hcl",
             vec![terragrunt_root("unit"), terragrunt_root("logs")],
@@ -294,6 +299,8 @@ pub fn changing_files() -> Vec<(&'static str, Vec<Version>)> {
             ".gantrycd/state/remote.json",
             vec![cached_state("none"), cached_state("logs")],
         ),
+        // The output in the state starts pointing `follower` at the bucket `owned`, which already
+        // has a notification.
         (
             "owner/terraform.tfstate",
             vec![owner_state("other"), owner_state("owned")],
