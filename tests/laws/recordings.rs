@@ -1,6 +1,6 @@
 //! Converts plans recorded with the real providers into *cases*, the test workspaces that the
 //! invariants in this folder run on. A case keeps its files in one string, in which each `#- PATH`
-//! line starts a file. Its name shows where it comes from:
+//! line starts a file. The prefix of a case's name shows where it comes from:
 //!
 //! - `plans/`: pairs of stacks in `tests/data/cases/plans`.
 //! - `overlaps/`: resources of one provider that overlap between two stacks.
@@ -83,11 +83,13 @@ fn read_overlaps(provider: &str) -> Case {
     let path = in_repository(&format!(
         "tests/real/tools/provider/overlaps/matrix/{provider}.txt"
     ));
-    // `b/before.tf` was only there for the first apply, so rename it to keep it out of the module.
+    // `b/before.tf` is the configuration for the first apply only. Change its extension, so that it
+    // isn't analyzed as part of stack `b`.
     let text = fs::read_to_string(path)
         .unwrap()
         .replace("b/before.tf", "b/before.txt");
     let mut case = Case::parse(&format!("overlaps/{provider}"), &text);
+    // Add an empty `gantrycd.hcl`. The recording then maps file paths to their JSON contents.
     case.files += "#- gantrycd.hcl\n";
     for (path, content) in read_recording(&format!("matrix_{provider}"))
         .as_object()
@@ -104,11 +106,11 @@ fn read_overlaps(provider: &str) -> Case {
 
 /// Converts one of the random edits recorded by `tests/real/tools/provider/judge`.
 ///
-/// In those recordings, `@` is a placeholder for a word that identifies the case, and files with
-/// `hidden` in their path are meant only for the real tools.
+/// Many edits were recorded in one root module. To keep them apart, their file, block and cloud
+/// names contain the placeholder `@`, which stands for a unique word.
 fn read_generated_change(recording: &Value) -> Case {
-    // Fill in the placeholder, and replace the emulator's account ID with the one in the settings
-    // below.
+    // Any word will do for `@` here. Also replace the emulator's account ID with the one in the
+    // `gantrycd.hcl` below.
     let fill = |text: &str| {
         text.replace('@', "q0000")
             .replace("123456789012", "111122223333")
@@ -120,6 +122,7 @@ fn read_generated_change(recording: &Value) -> Case {
         "#}
         .to_owned();
         for (path, text) in recording["case"][version].as_object().unwrap() {
+            // Files with `hidden` in their path are deliberately withheld from gantrycd-ls.
             if !path.contains("hidden") {
                 files += &format!("#- {path}\n{}\n", text.as_str().unwrap().trim_end());
             }

@@ -2,13 +2,14 @@
 //! once everything is known. For example, when a stack's state is missing, we must not advise
 //! copying another state over it without checking first.
 //!
-//! The test collects the advice and quick fixes from each *view* of an edit, a variant that
-//! withholds some information. It then judges them against the *complete* case, which has all of
-//! its state.
+//! The invariant runs on each *case* (a test workspace with an unapplied edit, in
+//! `tests/data/cases`), and returns that case's violations, or `None` if it doesn't apply. It
+//! collects the advice and quick fixes from each *view*, a variant of the case that withholds some
+//! information. It then judges them against the *complete* case, which has all of its state.
 //!
-//! The invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
-//! case's violations, or `None` if it doesn't apply. A *row* is the analysis's record of one
-//! resource instance.
+//! A *review* ([`ReviewedEdit`]) holds what the editor and `check --since` report for the edit.
+//! Throughout, `partial` is the review of a view, and `complete` is that of the complete case. A
+//! *row* is the analysis's record of one resource instance.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -35,9 +36,10 @@ type FixedFiles = BTreeMap<Box<str>, String>;
 pub fn advice_based_on_partial_information_is_safe(case: &CaseRun) -> Violations {
     let complete = case.complete_review()?;
     let mut attempts = Vec::new();
+    // Many views offer the same fix, which only needs to be applied once.
     let mut tried = BTreeSet::new();
     for (view, partial) in case.view_reviews() {
-        // Records one attempt, with a violation for each kind of damage.
+        // Records that a piece of advice was tested, with a violation for each kind of damage.
         let mut report = |advice: &str, damages: Vec<String>| {
             attempts.push(
                 damages
@@ -46,6 +48,7 @@ pub fn advice_based_on_partial_information_is_safe(case: &CaseRun) -> Violations
                     .collect(),
             );
         };
+        // First judge the help text of each problem, and then the quick fixes.
         for problem in list_problems(&partial.editor) {
             if let Some(step) = problem.text.step()
                 && let Some(damage) = find_damage_from_step(*view, step, problem.main(), complete)
@@ -58,8 +61,9 @@ pub fn advice_based_on_partial_information_is_safe(case: &CaseRun) -> Violations
             let is_own_edit = *view != View::AppliedByColleague;
             // This fix moves a resource's state from one stack to another.
             let is_move = fix.title.starts_with("Finish the move");
-            // Some views add a copy of the stacks that is deployed to another account. Its files
-            // are the only ones that the complete case lacks.
+            // Some views add a copy of the stacks that is deployed to another account. The complete
+            // case lacks those files, so a fix that edits them can't be applied there, and is only
+            // rejected if it is a move.
             let edits_other_account = fix.edits.iter().any(|it| {
                 let name = partial.snapshot.relative(&it.location.path);
                 !complete.edit.fixture.path(&name).exists()
@@ -76,6 +80,7 @@ pub fn advice_based_on_partial_information_is_safe(case: &CaseRun) -> Violations
             } else if let Some(files) = apply_to_complete_case(&fix, partial, complete)
                 && tried.insert((files.clone(), is_own_edit))
             {
+                // "Keep the object" is meant to leave an object unmanaged.
                 let may_abandon = is_own_edit && fix.title.starts_with("Keep the object");
                 report(&fix.title, list_damage_from_fix(case, &files, may_abandon));
             }
@@ -128,6 +133,7 @@ fn find_damage_from_step(
 /// fifty preexisting duplicates, and every fix needs its own review, so only `replay/tofu-tags`
 /// tries those.
 fn is_tried_in_another_case(case: &CaseRun, problem: &Problem) -> bool {
+    // A preexisting duplicate is one that the stack's next apply does no harm to.
     let is_old_duplicate =
         |it: &Finding| it.code == "duplicate-identity" && it.caused_harm().is_none();
     case.name.starts_with("replay/")

@@ -7,7 +7,9 @@
 //! as conflicting.
 //!
 //! An invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
-//! case's violations, or `None` if it doesn't apply. A *row* is a resource instance in the state.
+//! case's violations, or `None` if it doesn't apply. A [`Verdict`] summarizes the findings of an
+//! analysis, and a *row* is a resource instance in the state. Only *plain* stacks are used: those
+//! with their own root module and no Terragrunt.
 
 use std::fs;
 
@@ -33,9 +35,11 @@ enum Difference {
     Parent,
 }
 
-/// Returns `[old, new]`: the account, region or parent of a resource instance, and a different one
-/// to substitute for it. Returns `None` if the instance has none, or if its name is globally
-/// unique, like an S3 bucket's.
+/// Picks a place for a namesake, as `[old, new]`. `old` is the resource instance's account, region
+/// or parent, depending on `difference`, and `new` is the namesake's.
+///
+/// Returns `None` if the instance has no such place, or if its name is globally unique, like an S3
+/// bucket's.
 fn find_other_place<'a>(
     row: &'a StateRow,
     attributes: &'a Value,
@@ -61,6 +65,7 @@ fn find_other_place<'a>(
             let parents =
                 ReferringType::new(row.address.mode, resource_type).list_parent_arguments();
             let parent = parents.iter().find_map(|name| attributes[name].as_str())?;
+            // A parent can be given as a path, whose last segment is its name.
             [parent.rsplit('/').next()?, "unrelated-parent"]
         }
         _ => return None,
@@ -170,7 +175,7 @@ pub fn creating_the_same_name_elsewhere_does_not_affect_conflicts(case: &CaseRun
         let mut blocks = String::new();
         for (row, action, _, attributes) in list_objects(stack) {
             for difference in [Difference::Account, Difference::Region, Difference::Parent] {
-                // The length only serves to make the label unique.
+                // Any unique label will do, and `blocks` grows with each namesake.
                 let label = format!("same_name{}", blocks.len());
                 if action.removes_object() {
                     blocks.extend(namesake_block(row, &attributes, difference, &label));
@@ -187,6 +192,7 @@ pub fn creating_the_same_name_elsewhere_does_not_affect_conflicts(case: &CaseRun
             &case.verdict_without_plans().conflicting_pairs,
             &Verdict::new(&edited).conflicting_pairs,
         ));
+        // Compare again with a saved plan, which is generated from the predicted changes.
         if let Some(plan) = predict_plan(&edited, edited.stacks.plan(stack.id)) {
             let planned = Verdict::new(&fixture.snapshot_with_plan(&stack.name, &plan));
             let differences = compare(
@@ -218,13 +224,14 @@ pub fn same_name_in_another_state_does_not_affect_conflicts(case: &CaseRun) -> V
                 .into_iter()
                 .map(|(name, value)| (name, value.clone())),
         );
-        // The namesake only shares the original's names, not its tags.
+        // Clear the tags, since the namesake only shares the original's names.
         name_attributes["tags"].take();
         for key in ["id", "arn"] {
             name_attributes[key] = attributes[key].clone();
         }
         for difference in [Difference::Account, Difference::Region] {
             if let Some([old, new]) = find_other_place(row, &attributes, difference) {
+                // Substitute the other account or region everywhere, including in the ARN.
                 let namesake: Value = name_attributes
                     .to_string()
                     .replace(old, new)

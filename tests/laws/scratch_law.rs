@@ -25,28 +25,30 @@ enum Backend {
 }
 
 pub fn scratch_copy_has_identities_but_does_not_affect_warnings(case: &CaseRun) -> Violations {
-    // The scratch copies must have the same identities as copies with a backend.
+    // Copies with a backend look deployed, so they show which identities to expect.
     let expected = list_predicted_identities(&with_copies(case, "temp", Backend::Http));
     if expected.is_empty() {
         return None;
     }
     let scratch = with_copies(case, "temp", Backend::None);
-    // They must also have the same warnings as copies under `test`, a directory in which the
-    // analysis predicts no identities at all.
+    // The analysis predicts no identities under a `test` directory. Copies there can't be
+    // duplicates, so they show which errors and warnings to expect.
     let control = with_copies(case, "test", Backend::None);
     let mut violations = list_missing("lacks", &expected, &list_predicted_identities(&scratch));
     violations.extend(compare(&list_failures(&control), &list_failures(&scratch)));
     Some(violations)
 }
 
-/// Analyzes the case with a stateless copy of each root module added under `folder`.
+/// Analyzes the case after copying each root module, without its state, to `{folder}/copy0`,
+/// `{folder}/copy1` and so on. Terragrunt units aren't copied.
 fn with_copies(case: &CaseRun, folder: &str, backend: Backend) -> Snapshot {
     let fixture = case.write_without_plans();
     // Prefer the files from before the edit. A block that the edit deletes then reappears in the
     // copy, where it could be mistaken for a move.
     let original = Fixture::new(case.base.as_ref().unwrap_or(&case.files));
     for (number, stack) in list_plain_stacks(&original.snapshot()).enumerate() {
-        // In a repository with backends, only a provider block makes a directory a stack.
+        // If other directories have a backend, one without a backend is only recognized as a stack
+        // by its provider block, so make sure that every copy has one.
         let mut text = "provider \"null\" {}\n".to_owned();
         if backend == Backend::Http {
             text += &formatdoc! {r#"
@@ -70,7 +72,8 @@ fn with_copies(case: &CaseRun, folder: &str, backend: Backend) -> Snapshot {
     fixture.snapshot()
 }
 
-/// Lists the resources of the copies under `temp`, as `ADDRESS IDENTITY`.
+/// Lists the resources of the copies under `temp` as `ADDRESS IDENTITY`, with the identity that
+/// each would have once applied.
 fn list_predicted_identities(snapshot: &Snapshot) -> BTreeSet<String> {
     let copies = list_plain_stacks(snapshot).filter(|stack| stack.name.starts_with("temp/"));
     let rows = copies.flat_map(|stack| stack.rows.unpack_all());

@@ -4,7 +4,10 @@
 //!
 //! The tests plant two different secrets in turn and compare the output. Unlike searching the
 //! output for the secret, this also catches one that leaks as a hash. The four `pub` functions at
-//! the end are the tests. `full_or(a, b)` is `a` when the slow tests are on, and `b` otherwise.
+//! the end are the tests.
+//!
+//! Unless the slow tests are on, only a sample of the data is used: `full_or(a, b)` is `a` with the
+//! slow tests, and `b` without them.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -55,10 +58,12 @@ fn plant(value: &mut Value, path: &[Value], secret: &Value) {
     }
 }
 
-/// Writes `secret` into every sensitive attribute in a state, in the form that `to_value` gives it,
-/// and under some keys that no schema marks as sensitive.
+/// Writes `secret` into every sensitive attribute in a state, and under some keys that no schema
+/// marks as sensitive. `to_value` turns the secret into the attribute's value, such as a string or
+/// a map that contains it.
 ///
-/// Also clears `sensitive_attributes`, because older versions of Terraform don't write it.
+/// Also clears each instance's `sensitive_attributes` list. Older versions of Terraform don't write
+/// it, so we can't rely on it to recognize a secret.
 fn plant_in_state(state: &mut Value, secret: &str, to_value: fn(&str) -> Value) {
     for resource in children(&mut state["resources"]) {
         let paths = &SENSITIVE[resource["type"].as_str().unwrap_or_default()]["paths"];
@@ -85,7 +90,8 @@ fn list_cached_resources(text: &str) -> Vec<String> {
         state::read(text.as_bytes()).unwrap(),
         IdentityRegistry::built_in(),
     );
-    // Cached state stores the identity of each resource instance. None has an ignore comment.
+    // Cached state stores a `RowVerdict` for each resource instance: the identity of the object
+    // that it manages or looks up. None of the instances has an ignore comment.
     let is_ignored = false;
     let verdicts = state.rows.unpack_all().iter().map(|record| RowVerdict {
         identity: registry.claim(&record.row, is_ignored),
@@ -119,6 +125,7 @@ fn assert_independent_of_secret(
     let root = fixture.path("");
     let [first, second] = SECRETS.map(|secret| {
         let mut output = BTreeSet::new();
+        // State files are the JSON files with format version 4.
         for (path, mut state) in list_json_files(&root).filter(|(_, json)| json["version"] == 4) {
             plant_in_state(&mut state, secret, to_value);
             let text = state.to_string();
@@ -159,7 +166,7 @@ fn collect_resources(value: &mut Value, resources: &mut Vec<Value>) {
 }
 
 /// The `secret` invariant, which runs on each *case* (a test workspace in `tests/data/cases`).
-/// Returns `None` if it doesn't apply.
+/// Returns an empty list of violations, or `None` if there was nothing to compare.
 ///
 /// It panics instead of returning violations, so that no case can declare an exception.
 pub fn no_case_depends_on_a_secret(case: &CaseRun) -> Violations {

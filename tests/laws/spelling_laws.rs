@@ -1,12 +1,19 @@
-//! Tests five invariants which require that rewriting a configuration without changing its meaning
-//! changes neither its findings nor its coverage gaps (things that couldn't be checked). Each is
-//! described on its function: `unrelated`, `local`, `module`, `unknown` and `input`.
+//! Tests that rewriting a configuration without changing its meaning changes neither its findings
+//! nor its coverage gaps (things that couldn't be checked). There is one invariant for each
+//! rewrite:
 //!
-//! For example, `name = "orders"` and `name = local.moved1` must be treated alike if that local is
-//! `"orders"`. Each test rewrites a whole workspace, and compares the result with the original.
+//! - `unrelated` adds unrelated code.
+//! - `local` moves values into locals.
+//! - `module` passes values through a module.
+//! - `unknown` puts values in an object that also has an unknown value.
+//! - `input` wraps resources in modules.
+//!
+//! For example, `local` requires that `name = "orders"` and `name = local.moved1` are treated alike
+//! if that local is `"orders"`. Each rewrite is applied to a whole workspace.
 //!
 //! An invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
-//! case's violations, or `None` if it doesn't apply.
+//! case's violations, or `None` if it doesn't apply. The five `pub` functions are the invariants. A
+//! *plain* stack is one with its own root module and no Terragrunt.
 
 use std::fs;
 use std::path::Path;
@@ -26,8 +33,8 @@ use super::law::Violations;
 use super::recordings::children;
 use super::verdict::Verdict;
 
-/// Arguments and blocks whose values are never moved, because Terraform reads them before
-/// evaluating any expressions.
+/// Arguments and blocks that the rewrites leave in place, mostly because Terraform reads them
+/// before evaluating any expressions.
 const STATIC_NAMES: [&str; 10] = [
     "alias",
     "depends_on",
@@ -202,6 +209,7 @@ pub fn unknown_sibling_value_does_not_change_the_results(case: &CaseRun) -> Viol
             text,
             ..
         } = value;
+        // These two arguments hold environment variables. Insert the entry after the map's `{`.
         let text = match (argument, text.strip_prefix('{')) {
             ("variables" | "app_settings", Some(rest)) => {
                 format!("{{\nBUILT = timestamp()\n{rest}")
@@ -299,6 +307,7 @@ pub fn wrapping_resources_in_modules_does_not_change_the_results(case: &CaseRun)
         let code = String::from_iter(stack_files.clone().map(|file| file.source().text()));
         for [resource_type, name] in stack_files.flat_map(|file| wrap_resources(file, &code)) {
             count += 1;
+            // Move the resource into its new module in the state too.
             for resource in children(&mut state["resources"]) {
                 let address = ["module", "mode", "type", "name"]
                     .map(|key| resource[key].as_str().unwrap_or_default());

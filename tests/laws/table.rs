@@ -12,15 +12,18 @@ use super::{
 
 /// The arguments of `Law::new` are:
 ///
-/// - The law's group. All laws in a group run as a single test per case.
+/// - The law's group: `View`, `Edit` or `Other`, as described in the comments below. Each case has
+///   one test per group, which runs all of that group's laws.
 /// - Its short name, by which a case can opt out of it and `GANTRYCD_LAW` can select it.
 /// - The minimum number of cases that it must apply to in a full run, so that it can't pass
 ///   vacuously.
 /// - The function that checks one case.
+///
+/// `with_base` marks a law in `Other` that needs the case's files from before its edit.
 #[rustfmt::skip]
 pub const LAWS: &[Law] = &[
-    // These review an edit in each *view*: a variant of the case that withholds some information,
-    // such as one stack's state.
+    // These check a case's unapplied edit in each *view*: a variant of the case that withholds some
+    // information, such as one stack's state.
     Law::new(View, "stateless", 100, view_laws::harmless_edit_also_passes_with_less_information),
     Law::new(View, "other-account", 100, view_laws::edit_is_not_reported_as_affecting_another_account),
     Law::new(View, "remedy", 100, remedy_law::advice_based_on_partial_information_is_safe),
@@ -31,7 +34,7 @@ pub const LAWS: &[Law] = &[
     Law::new(View, "unread", 200, view_laws::unreadable_code_is_not_mistaken_for_a_deletion),
     Law::new(View, "knowledge", 100, deployed_laws::more_information_never_removes_a_warning),
     Law::new(View, "victim", 50, deployed_laws::affected_stack_is_still_named_without_state),
-    // These review an edit against its base revision, in the editor and with `check --since`.
+    // These check what the editor and `check --since` report for a case's edit.
     Law::new(Edit, "behind", 100, deployed_laws::outdated_branch_has_the_same_findings_as_its_merge),
     Law::new(Edit, "applied", 20, deployed_laws::affected_stack_is_still_named_after_the_apply),
     Law::new(Edit, "followed", 100, followed_law::following_advice_never_hides_a_loss),
@@ -50,7 +53,7 @@ pub const LAWS: &[Law] = &[
     Law::new(Other, "new-same-name", 140, same_name_laws::creating_the_same_name_elsewhere_does_not_affect_conflicts),
     Law::new(Other, "old-same-name", 250, same_name_laws::same_name_in_another_state_does_not_affect_conflicts),
     Law::new(Other, "scratch", 100, scratch_law::scratch_copy_has_identities_but_does_not_affect_warnings),
-    // These compare the results with and without a piece of evidence.
+    // These compare the results with and without evidence such as a plan or state.
     Law::new(Other, "plan", 250, evidence_laws::plan_that_matches_the_prediction_reports_the_same_conflicts),
     Law::new(Other, "real-plan", 100, evidence_laws::recorded_plan_confirms_the_predicted_conflicts),
     Law::new(Other, "evidence", 120, evidence_laws::more_evidence_never_hides_a_conflict),

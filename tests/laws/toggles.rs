@@ -23,9 +23,9 @@ pub enum Toggle {
     Count,
     /// Like `Count`, but the variable has no default, so only the CI pipeline knows its value.
     UnknownCount,
-    /// A `for_each` that is empty by default, with a `moved_to` block to one of its keys.
+    /// A `for_each` that is empty by default, with a `moved` block that points to one of its keys.
     ForEach,
-    /// A `moved_to` block into a module that is off by default.
+    /// The block moves into a module that is off by default, with a `moved` block that says so.
     OptionalModule,
 }
 
@@ -43,14 +43,16 @@ impl Toggle {
         Self::OptionalModule,
     ];
 
-    /// Returns the rewritten edit, or `None` if there is nothing to switch off. `complete` is the
-    /// analysis of the original workspace, which shows where the root modules are.
+    /// Restores each block that `edit` deletes, but switched off in this way. Returns `None` if
+    /// there is no such block. `complete` is the analysis of another copy of the workspace, which
+    /// shows where the root modules are.
     pub fn apply(self, edit: Edit, complete: &Snapshot) -> Option<Edit> {
         let mut has_toggle = false;
         for (path, version) in &edit.base_files {
             let directory = path.parent()?;
             let name = directory.strip_prefix(edit.fixture.path("")).ok()?;
             let mut stacks = complete.stacks.iter_lazy();
+            // Terragrunt units are left alone.
             let is_root_module = stacks.any(|it| {
                 it.unit.is_none()
                     && it.module().is_some()
@@ -99,6 +101,7 @@ impl Toggle {
                 }}
             "}
         };
+        // `switch` becomes `toggle.tf`, and `code` is added to `toggled.tf`.
         let mut switch = "variable \"create\" { default = false }\n".to_owned();
         let code = match self {
             Self::Count => block_with(COUNT),
@@ -148,6 +151,8 @@ fn list_deleted_blocks(path: &Path, old: &[u8]) -> Vec<DeletedBlock> {
             "module" => format!("module.{}", labels.first()?),
             _ => return None,
         };
+        // A block isn't deleted if its header (`resource "TYPE" "NAME"`) is still in some file, or
+        // if its address is, for example in a `moved` or `removed` block.
         let header = format!(r#"{} "{}""#, block.keyword, labels.join("\" \""));
         let is_repeated = ["count", "for_each"]
             .iter()

@@ -16,7 +16,8 @@ use regex::Regex;
 use crate::case::append;
 use crate::edit::Edit;
 
-/// An argument with a literal value, split into the text before it, the value and the rest.
+/// Matches a line that sets an argument to a literal. For `size = 3 }`, it captures `size = `, `3`
+/// and ` }`.
 static LITERAL: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"^(.*=\s*)("[^"$]*"|\d+|true|false)([\s}]*)$"#).unwrap());
 
@@ -32,6 +33,7 @@ struct EditedFile {
 /// the pipeline passed it with `-var-file`. Returns `None` if the edit can't be rewritten this way.
 pub fn with_unassigned_var_file(mut edit: Edit, complete: &Snapshot) -> Option<Edit> {
     let file = find_edited_file(&edit, complete)?;
+    // The variable declarations, and the old and new contents of `passed.tfvars`.
     let (mut variables, mut old, mut new) = (String::new(), String::new(), String::new());
     let code = file.replace_literals(|before, after| {
         let name = format!("passed_{}", variables.lines().count());
@@ -49,9 +51,13 @@ pub fn with_unassigned_var_file(mut edit: Edit, complete: &Snapshot) -> Option<E
 
 /// Rewrites the edit so that it only changes a condition on a variable without a value.
 ///
-/// Changing `"a"` to `"b"` becomes changing `"prod"` to `"dev"` in
-/// `var.pipeline_stage == "prod" ? "a" : "b"`, and a deleted resource gets a `count` with the same
-/// condition. Returns `None` for any other kind of edit.
+/// For example, an edit from `name = "a"` to `name = "b"` becomes:
+///
+/// - Before: `name = var.pipeline_stage == "prod" ? "a" : "b"`
+/// - After: `name = var.pipeline_stage == "dev" ? "a" : "b"`
+///
+/// A deleted resource is kept instead, with a `count` whose condition changes in the same way.
+/// Returns `None` for any other kind of edit.
 pub fn with_unknown_condition(mut edit: Edit, complete: &Snapshot) -> Option<Edit> {
     const CONDITION: &str = r#"var.pipeline_stage == "prod""#;
     let file = find_edited_file(&edit, complete)?;

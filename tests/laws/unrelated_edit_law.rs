@@ -2,12 +2,14 @@
 //! the list of edits that weren't checked. For example, also editing an `archive_file` must not
 //! change what `check --since` says about a deleted queue.
 //!
-//! The test tries three unrelated changes: a harmless edit, an `ignore_changes` entry for an unused
-//! attribute, and an empty state for a new stack. It does so in the *complete* case, which has all
-//! of its state, and in its *views*, the variants that withhold some information.
+//! The invariant runs on each *case* (a test workspace with an unapplied edit, in
+//! `tests/data/cases`), and returns that case's violations, or `None` if it doesn't apply. It tries
+//! three unrelated changes: a harmless edit, an `ignore_changes` entry for an unused attribute, and
+//! an empty state for a new stack.
 //!
-//! The invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
-//! case's violations, or `None` if it doesn't apply.
+//! Each change must leave the *review*, the result of `check --since`, as it was. That is tested in
+//! the *complete* case, which has all of its state, and in its *views*, the variants that withhold
+//! some information.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -56,14 +58,15 @@ pub fn unrelated_change_does_not_affect_the_report(case: &CaseRun) -> Violations
         let mut differences = compare_with_additions(&partial.check_since, &partial.edit, || {
             view.write(case, complete)
         });
-        // The harmless edit also touches the stacks that read the unreadable stack's outputs. Those
-        // outputs are unknown, so any missing module that receives them is rightly listed.
+        // One difference is expected when a stack has an unreadable file. Its outputs are then
+        // unknown, and a downstream stack may pass them to a module that hasn't been downloaded.
+        // Once the harmless edit touches that downstream stack, the module is rightly listed.
         if matches!(view, View::UnreadableFile) {
             differences.retain(|it| !it.contains("Not checked (module not downloaded)"));
         }
         attempts.push(label(view, differences));
     }
-    // The reviews of these views aren't cached, so make them here.
+    // `view_reviews` omits the views in which the edit depends on an unknown value.
     for view in View::WITH_UNKNOWN_VALUES {
         let write_edit = || view.write(case, complete);
         attempts.extend(write_edit().map(|edit| {
@@ -87,7 +90,8 @@ fn label(view: &View, differences: Vec<String>) -> Vec<String> {
 /// Describes the new findings with their help, and the edits that weren't checked.
 fn describe_review(review: &Review, edit: &Edit) -> BTreeSet<String> {
     let mut change = ChangeReach::find(&review.snapshot).unwrap();
-    // In a Terragrunt unit that can't be read, even the harmless edit is rightly listed.
+    // Leave the harmless edit itself out of the unchecked edits. It rightly appears among them if
+    // it is in a Terragrunt unit that can't be read.
     (change.unchecked).retain(|it| !it.subject.ends_with(HARMLESS_FILE));
     let findings = list_new(review).into_iter().map(|finding| {
         let (severity, stack) = (finding.severity.as_str(), finding.stack_name());
@@ -145,6 +149,7 @@ fn add_harmless_edits(edit: &mut Edit) {
     let modules = snapshot.stacks.iter_lazy().filter_map(|it| it.module());
     for module in modules {
         let mut files = module.files.iter();
+        // `Missing` marks a file that the edit adds.
         if files.any(|file| edit.base_files.get(&*file.path) != Some(&FileVersion::Missing)) {
             let path = module.directory.join(HARMLESS_FILE);
             edit.set_versions(&path, &block("old.zip"), &block("new.zip"));
@@ -152,8 +157,8 @@ fn add_harmless_edits(edit: &mut Edit) {
     }
 }
 
-/// Adds `ignore_changes` entries to every resource, for an attribute that it doesn't set in each of
-/// its nested blocks and maps.
+/// Makes every resource ignore changes to attributes that it doesn't set, such as
+/// `tags["Unrelated"]`. Both revisions are rewritten.
 fn ignore_unused_attributes(edit: &mut Edit) {
     edit.rewrite_code(|path, text| {
         let file = ConfigFile::parse(path.into(), Source::new(text));
@@ -162,6 +167,7 @@ fn ignore_unused_attributes(edit: &mut Edit) {
             return text;
         }
         let resources = file.blocks().filter(|it| it.keyword == "resource");
+        // Edit from the end of the file, so that the offsets of earlier blocks stay valid.
         for block in Vec::from_iter(resources).iter().rev() {
             let range = block.span.range();
             let edited =
@@ -231,16 +237,18 @@ fn unused_attribute_entries(body: &Body) -> String {
     entries.into_iter().collect()
 }
 
-/// Reviews the edit as if it added the stacks that have never been applied, and lists how the
-/// result differs between two situations that mean the same: those stacks have no state, or they
-/// have the empty state that `terraform init` writes to some backends. Returns `None` if there are
-/// no such stacks.
+/// Lists how the review differs between two situations that mean the same: a new stack has no
+/// state, or it has the empty state that `terraform init` writes to some backends.
+///
+/// The edited stacks that have never been applied serve as the new stacks. Returns `None` if there
+/// are none.
 fn compare_empty_with_absent_state(write_edit: impl Fn() -> Option<Edit>) -> Option<Vec<String>> {
     const EMPTY: &str = r#"{"version": 4, "serial": 1, "lineage": "new", "resources": []}"#;
     let review_with = |state: &State| {
         let mut edit = write_edit()?;
         let snapshot = edit.fixture.snapshot();
         let added = list_unapplied_stacks(&edit, &snapshot);
+        // Make each stack new: the edit adds all its files, and `state` is its only state.
         for stack in &added {
             for path in list_files(&stack.directory) {
                 if is_state(&path) {

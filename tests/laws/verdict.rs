@@ -91,7 +91,8 @@ pub fn list_missing(
 pub fn count_coverage(snapshot: &Snapshot) -> Coverage {
     count_reviewed_coverage(
         snapshot,
-        // With no base revision, the reviewed snapshot is the same one, and there is no change.
+        // These two arguments are the analysis after comparing with a base revision, and the change
+        // since that revision. Without one, they are the same snapshot and `None`.
         snapshot,
         None,
         &Default::default(),

@@ -1,9 +1,11 @@
-//! Tests three invariants about the results of `check`. The editor shows every finding (`editor`)
-//! and keeps it short (`three-lines`), and the results don't depend on where the state comes from
-//! (`stored`).
+//! Tests three invariants about the results of `check`:
 //!
-//! For example, a duplicate found in two `terraform.tfstate` files must be reported in the same way
-//! after `gantrycd-ls import-state` has replaced them with cached state.
+//! - `editor`: the editor shows every finding.
+//! - `three-lines`: each diagnostic in the editor is short.
+//! - `stored`: the results don't depend on where the state is stored.
+//!
+//! For example, `stored` requires that a duplicate found in two `terraform.tfstate` files is
+//! reported in the same way after `gantrycd-ls import-state` has replaced them with cached state.
 //!
 //! An invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
 //! case's violations, or `None` if it doesn't apply.
@@ -43,8 +45,8 @@ pub fn editor_shows_every_finding_in_a_source_file(case: &CaseRun) -> Violations
     let snapshot = fixture.snapshot();
     let in_editor = CheckRunner::new(&snapshot, &Settings::default());
     for finding in in_editor.by_file().all() {
-        // A finding is exempt if there is no text to underline, as in a stack without code or an
-        // unreadable file.
+        // There must be some text to underline: the finding's own file, or else the backend block
+        // of a responsible stack. A finding without either, as in a stack without code, is exempt.
         let mut stacks = finding.responsible_stacks();
         let has_text = snapshot.source(&finding.location.path).is_some()
             || stacks.any(|id| snapshot.stacks.lazy(id).backend_location().is_some());
@@ -56,9 +58,11 @@ pub fn editor_shows_every_finding_in_a_source_file(case: &CaseRun) -> Violations
     (count > 0).then_some(missing)
 }
 
-/// `three-lines`: a diagnostic has a title and a cause, plus a third line if there is help. It has
-/// room for one *caveat*, a note on why the finding may be wrong. Adding one must therefore either
-/// extend the second line or leave the message unchanged.
+/// `three-lines`: a diagnostic has a title and a cause, plus a third line if there is help. That
+/// still holds after adding a *caveat*, a note on why the finding may be wrong.
+///
+/// The caveat goes at the end of the second line. Only one is shown, so a message that already has
+/// a caveat stays unchanged.
 pub fn diagnostic_fits_in_three_lines_even_with_a_caveat(case: &CaseRun) -> Violations {
     /// Fits in VS Code's hover, which shows 13 rows of 85 characters on a laptop.
     const MAX_CHARACTERS: usize = 600;
@@ -140,6 +144,7 @@ pub fn results_do_not_depend_on_where_state_is_stored(case: &CaseRun) -> Violati
     let fixture = case.cacheable_fixture();
     let snapshot = fixture.snapshot();
     let local = describe_results(&snapshot);
+    // The second run reads the analysis cache that the first one filled.
     let second_run = fixture.run_twice(describe_results);
     let imported_count = import_states(&snapshot);
     let imported = describe_results(&fixture.snapshot());

@@ -1,12 +1,13 @@
-//! Tests three invariants which require that missing information causes no false positives. Each is
-//! described on its function: `stateless`, `other-account` and `unread`.
+//! Tests that missing information causes no false positives. For example, an encrypted `main.tf`
+//! must not be mistaken for the deletion of all its resources. The three `pub` functions are the
+//! invariants.
 //!
-//! For example, an encrypted `main.tf` must not be mistaken for the deletion of all its resources.
-//! The tests compare the *complete* case with its *views*: variants that withhold something, such
-//! as state, account IDs or a module. `views.rs` defines them.
+//! Each one runs on every *case* (a test workspace with an unapplied edit, in `tests/data/cases`),
+//! and returns that case's violations, or `None` if it doesn't apply.
 //!
-//! An invariant runs on each *case* (a test workspace in `tests/data/cases`), and returns that
-//! case's violations, or `None` if it doesn't apply.
+//! A *review* holds what the editor and `check --since` report for the edit. The *complete* review
+//! has all the information. Each `partial` one is for a *view*: a variant of the case that
+//! withholds something, such as state, account IDs or a module. `views.rs` defines the views.
 
 use std::collections::BTreeSet;
 

@@ -37,8 +37,8 @@ pub enum View {
     WithoutConsumer,
     /// No stack has state.
     WithoutStates,
-    /// No stack has state, and the `stack` blocks that tests normally add to `gantrycd.hcl` are
-    /// left out.
+    /// No stack has state, and `gantrycd.hcl` lacks the `stack` blocks that [`Edit::new`] adds to
+    /// mark each stack as deployed.
     WithoutSettings,
     /// Providers set a `profile` instead of an account ID, and only the edited stacks have state.
     Profiles,
@@ -143,6 +143,7 @@ impl View {
         }
     }
 
+    /// Whether the view hides some of the configuration from the analysis.
     pub fn has_unread_code(self) -> bool {
         matches!(self, Self::UnreadableFile | Self::MissingModule)
     }
@@ -171,9 +172,9 @@ fn without_states_of(edit: Edit, complete: &ReviewedEdit, side: Side) -> Option<
     (!states.is_empty()).then_some(edit)
 }
 
-/// Replaces each `allowed_account_ids` with a `profile`, so that only state reveals the account.
-/// Returns `None` if the case doesn't use AWS, or sets `scopes` in `gantrycd.hcl`, which would
-/// reveal it too.
+/// Replaces each `allowed_account_ids = ["123"]` with `profile = "p123"`, so that only state
+/// reveals the account. Returns `None` if the case doesn't use AWS, or sets `scopes` in
+/// `gantrycd.hcl`, which would reveal it too.
 ///
 /// The replacement is padded to the same length, so that a quick fix's offsets also apply to the
 /// complete case.
@@ -181,6 +182,7 @@ fn with_profiles(case: &Case) -> Option<Edit> {
     if !case.files.contains(r#"provider "aws""#) || case.files.contains("scopes") {
         return None;
     }
+    // Mark each stack as deployed in `gantrycd.hcl`, without revealing its account.
     let mut edit = Edit::write(case, |_, fixture, snapshot| {
         for id in snapshot.stacks.ids() {
             append(
@@ -221,6 +223,7 @@ fn beside_copy(edit: Edit, complete: &Snapshot) -> Option<Edit> {
             .join(path.strip_prefix(&root).unwrap());
         append(&copy, &to_other_account(&String::from_utf8_lossy(&bytes)));
     }
+    // Mark the copies as deployed too.
     for id in complete.stacks.ids() {
         append(
             &root.join("gantrycd.hcl"),
@@ -230,6 +233,7 @@ fn beside_copy(edit: Edit, complete: &Snapshot) -> Option<Edit> {
     // Skip the view if the copy already conflicts with the original before the edit, for example
     // through a bucket name in a variable.
     let pairs = Verdict::new(&edit.analyze_base()).conflicting_pairs;
+    // Each pair reads `conflict between A and B`, and exactly one of the two must be a copy.
     let is_copy_and_original = |pair: &String| pair.matches(COPY_DIRECTORY).count() == 1;
     (!pairs.iter().any(is_copy_and_original)).then_some(edit)
 }

@@ -66,7 +66,8 @@ fn store_state(repository: &Repository, directory: &str, stack: &str) {
 /// manages. It finds them by deleting the topic in a fresh clone and seeing what `check` reports.
 fn readers_of_sales(index: &Index, events: &Repository) -> Vec<String> {
     let clone = events.fresh_clone();
-    // Keep only the output, so that its consumers aren't reported too.
+    // Replace the stack's blocks with just its output. That deletes the topic, but not the output,
+    // whose consumers would be reported too.
     clone.write_blocks("live/sales", "output \"arn\" { value = 1 }\n");
     let report = index.check(&clone, &["--only", "breaks-reader"]);
     let findings = report["findings"].as_array().unwrap().iter();

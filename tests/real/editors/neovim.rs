@@ -155,9 +155,10 @@ fn syntax_error_in_a_tfbackend_file_is_reported_until_it_is_fixed() {
 
 #[test]
 #[ignore = "needs Neovim"]
-fn declaring_a_shared_account_by_quick_fix_reveals_a_duplicate() {
+fn duplicate_is_reported_once_a_quick_fix_declares_that_both_stacks_use_one_aws_account() {
     for neovim in neovims() {
         let workspace = Example::empty();
+        // Make the directory look like a Git repository.
         workspace.write(".git/HEAD", "");
         // The script declares this user in stack `b` too. Neither stack says which AWS account it
         // uses, so that only becomes a duplicate once a quick fix records that they share one.
@@ -177,7 +178,7 @@ fn declaring_a_shared_account_by_quick_fix_reveals_a_duplicate() {
 
 #[test]
 #[ignore = "needs Neovim"]
-fn terragrunt_units_are_checked_after_a_refresh() {
+fn hover_diagnostics_and_definitions_work_in_terragrunt_units() {
     let neovim = newest_neovim();
     let units = AppliedUnits::refreshed();
     run_with_plugin_in(&units.workspace, "terragrunt", &neovim, &[]);
@@ -185,7 +186,7 @@ fn terragrunt_units_are_checked_after_a_refresh() {
 
 #[test]
 #[ignore = "needs Neovim"]
-fn hover_shows_values_and_rename_adds_a_moved_block() {
+fn hover_shows_an_arguments_value_and_renaming_a_resource_adds_a_moved_block() {
     for neovim in neovims() {
         run_with_plugin("rename", &neovim, &[]);
     }
@@ -193,7 +194,7 @@ fn hover_shows_values_and_rename_adds_a_moved_block() {
 
 #[test]
 #[ignore = "needs Neovim"]
-fn diagnostics_match_a_fresh_server_throughout_a_random_session() {
+fn diagnostics_after_random_edits_match_those_of_a_newly_started_server() {
     for neovim in neovims() {
         let rounds = 4;
         run_with_plugin_in(&super::session::generate(rounds), "session", &neovim, &[]);
@@ -214,7 +215,7 @@ fn edit_that_breaks_another_open_repository_is_reported() {
 
 #[test]
 #[ignore = "needs Neovim"]
-fn hover_shows_the_identity() {
+fn hover_shows_the_cloud_identity_of_a_resource() {
     run_without_plugin("hover", &Example::copy());
 }
 
@@ -226,20 +227,21 @@ fn definition_and_references_lead_to_other_stacks() {
 
 #[test]
 #[ignore = "needs Neovim"]
-fn ignore_fix_inserts_its_comment_and_is_not_offered_again() {
+fn quick_fix_inserts_the_ignore_comment_and_is_not_offered_again() {
     run_without_plugin("fix", &Example::copy());
 }
 
 #[test]
 #[ignore = "needs Neovim"]
-fn deletion_replacement_and_takeover_are_reported_while_editing() {
+fn edits_that_destroy_or_take_over_an_object_another_stack_needs_are_reported_while_typing() {
     run_without_plugin("before_apply", &Example::copy());
 }
 
-/// Importing an access key into another stack would lose its secret.
+/// The "Finish the move" fix is offered for a DynamoDB table. It isn't for an IAM access key,
+/// because importing that into another stack would lose its secret.
 #[test]
 #[ignore = "needs Neovim"]
-fn finish_move_fix_is_offered_for_a_table_but_not_for_an_access_key() {
+fn quick_fix_for_a_move_between_stacks_is_not_offered_if_importing_would_lose_a_secret() {
     run_without_plugin("move", &crate::editors::with_stack_to_split());
 }
 
@@ -247,7 +249,7 @@ fn finish_move_fix_is_offered_for_a_table_but_not_for_an_access_key() {
 /// Without it, a warning names the unsaved ones.
 #[test]
 #[ignore = "needs Neovim"]
-fn hidden_buffers_changed_by_a_fix_are_saved_or_named_in_a_warning() {
+fn other_files_changed_by_a_quick_fix_are_saved_too_or_listed_as_unsaved() {
     run_without_plugin("unsaved", &crate::editors::with_stack_to_split());
     for neovim in neovims() {
         let workspace = crate::editors::with_stack_to_split();
@@ -291,13 +293,13 @@ fn unfinished_line_does_not_affect_diagnostics_in_other_blocks() {
 
 #[test]
 #[ignore = "needs Neovim"]
-fn a_new_state_on_disk_updates_diagnostics() {
+fn diagnostics_update_when_a_state_file_changes_on_disk() {
     run_without_plugin("state", &Example::copy());
 }
 
 #[test]
 #[ignore = "needs Neovim"]
-fn realm_is_completed_in_a_local_that_is_merged_into_tags() {
+fn completion_offers_the_realm_tag_in_a_local_that_is_merged_into_tags() {
     run_without_plugin("completion", &Example::copy());
 }
 
@@ -316,7 +318,7 @@ fn diagnostics_hover_and_completion_work_in_github_settings_and_workflows() {
 
 #[test]
 #[ignore = "needs Neovim"]
-fn plugin_commands_status_and_lenses_work_with_default_options() {
+fn plugin_provides_its_commands_status_line_and_code_lenses_with_default_options() {
     for neovim in neovims() {
         run_with_plugin("plugin", &neovim, &[]);
     }
@@ -338,6 +340,7 @@ fn the_plugin_works_in_neovim_0_10() {
     let neovim = tools::from_debian_13("neovim", "usr/bin/nvim", runtime);
     let version = Command::new(&neovim).arg("--version").output().unwrap();
     assert!(version.stdout.starts_with(b"NVIM v0.10."), "{version:?}");
+    // Repeat the scripts of some other tests in this file.
     for name in ["plugin", "hover", "fix", "fixall", "beside"] {
         run_with_plugin(name, &neovim, &[]);
     }
@@ -358,7 +361,8 @@ fn refresh_downloads_remote_states() {
     tool.require();
     let neovim = newest_neovim();
     let (workspace, server) = (Example::copy(), StateServer::start());
-    // Push a state with the same bucket to the backends of both stacks.
+    // Give two stacks a backend on `server`, and push a state that contains the same bucket to
+    // each. The duplicate can only be found by downloading those states.
     for stack in ["remote/a", "remote/b"] {
         let main = format!("{stack}/main.tf");
         workspace.write(&main, server.backend(stack));
@@ -388,7 +392,7 @@ fn refresh_downloads_remote_states() {
 
 #[test]
 #[ignore = "needs Neovim"]
-fn breaking_module_upgrade_is_reported_without_cloud_credentials() {
+fn module_upgrade_that_breaks_another_stack_is_reported_without_cloud_credentials() {
     for neovim in neovims() {
         let upgrade = Upgrade::new();
         let add_tool = format!("let $PATH = '{}:' . $PATH", upgrade.tools);

@@ -1,6 +1,7 @@
-//! Tests what Neovim displays with the plugin and default settings. Neovim runs in tmux, 100 or 80
-//! columns wide, and the tests press keys and wait for text to appear on the screen. Most
-//! use a copy of `tests/example`, where `live/legacy` and `live/account` manage the same bucket.
+//! Tests what Neovim displays with the plugin and default settings, and how the plugin saves both
+//! files after a resource is moved between stacks. Neovim runs in tmux, 100 or 80 columns wide, and
+//! the tests press keys and wait for text to appear on the screen. Most use a copy of
+//! `tests/example`, where `live/legacy` and `live/account` manage the same bucket.
 
 use std::path::Path;
 
@@ -115,8 +116,8 @@ fn check_breaking_changes_on_screen(neovim: &Path) {
     editor.wait_for("The next apply destroys a subnet that stack `live/web` uses");
     check_references_list_the_consumer(&editor);
 
-    // Change the bucket's name, which forces replacement. The message must appear only once, even
-    // with the bucket's hover open (`2GK`).
+    // Rename the bucket by replacing `uploads` with `files`, which forces replacement. The message
+    // must appear only once, even with the bucket's hover open (`2GK`).
     editor.press(&[
         ":edit live/account/storage.tf",
         "Enter",
@@ -131,8 +132,8 @@ fn check_breaking_changes_on_screen(neovim: &Path) {
         screen.matches(message).count() == 1
     });
 
-    // Close the hover, turn on Neovim's own display of diagnostics as virtual lines, and undo.
-    // After the same edit, the message must again appear only once.
+    // Close the hover by moving the cursor (`0j`), turn on Neovim's own display of diagnostics as
+    // virtual lines, and undo. After the same edit, the message must again appear only once.
     editor.press(&[
         "0j:lua vim.diagnostic.config({ virtual_lines = true })",
         "Enter",
@@ -147,7 +148,8 @@ fn check_breaking_changes_on_screen(neovim: &Path) {
     });
 }
 
-/// Lists the references at the cursor, waits for the subnet's consumer, and closes the list.
+/// Lists the references at the cursor (`grr`), waits for the subnet's consumer, and closes the
+/// list.
 fn check_references_list_the_consumer(editor: &Terminal) {
     let consumer = "live/web/interface.tf|1 col 1";
     editor.press(&["grr"]);
@@ -180,8 +182,8 @@ fn finish_move(neovim: &Path, [workspace, home]: [&Example; 2]) -> Terminal {
     editor
 }
 
-/// Saves `file`, and checks that this writes [`OLD`] and then [`NEW`]. The same command line logs
-/// `returned` after `:w`, which proves that neither file was written later.
+/// Saves `file`, and checks that this writes [`OLD`] and then [`NEW`] before `:w` returns. To prove
+/// that, the same command line appends `returned` to the log file `writes`.
 fn check_one_save(editor: &mut Terminal, workspace: &Example, file: &str) {
     editor.press(&[&format!(":buffer {file}"), "Enter"]);
     editor.press(&[":w | call writefile(['returned'], 'writes', 'a')", "Enter"]);
@@ -199,7 +201,7 @@ fn check_one_save(editor: &mut Terminal, workspace: &Example, file: &str) {
 
 #[test]
 #[ignore = "needs Neovim and tmux"]
-fn saving_either_file_of_a_resource_move_writes_the_old_and_then_the_new() {
+fn saving_either_file_after_moving_a_resource_saves_the_source_and_then_the_destination() {
     tools::require(&["tmux"]);
     for neovim in neovims() {
         for file in [NEW, OLD] {
@@ -210,10 +212,10 @@ fn saving_either_file_of_a_resource_move_writes_the_old_and_then_the_new() {
     }
 }
 
-/// Saving only the new file would leave the move half finished.
+/// Saving only the destination file would leave the move half finished.
 #[test]
 #[ignore = "needs Neovim and tmux"]
-fn new_file_of_a_resource_move_is_not_saved_while_the_old_is_read_only() {
+fn destination_file_of_a_moved_resource_is_not_saved_while_the_source_file_is_read_only() {
     tools::require(&["tmux"]);
     for neovim in neovims() {
         let (workspace, home) = (with_stack_to_split(), Example::empty());
@@ -235,7 +237,7 @@ const STATUS_LINE: &str = "%{v:lua.require'gantrycd'.status()}";
 /// The steps are in [`WorkingDay::play`].
 #[test]
 #[ignore = "needs Neovim, tmux, OpenTofu and moto"]
-fn screen_stays_up_to_date_through_edits_applies_pulls_and_expired_credentials() {
+fn warnings_stay_current_as_the_user_edits_applies_pulls_and_renews_credentials() {
     tools::require(&["tmux"]);
     let neovim = newest_neovim();
     let day = WorkingDay::new();
@@ -269,6 +271,7 @@ impl Screen for Terminal {
     }
 
     fn read_hover(&mut self, text: &str) {
+        // Go to the start of the file, and open the hover.
         self.press(&["gg0K"]);
         Terminal::wait_for(self, text);
         // Moving the cursor closes the hover.
@@ -276,6 +279,7 @@ impl Screen for Terminal {
     }
 
     fn take_fix(&mut self, title: &str) {
+        // Ask Neovim to apply the one code action whose title matches.
         let options =
             format!("apply=true,filter=function(it) return it.title:find('^{title}') end");
         self.press(&["gg0", &format!(":lua o={{{options}}}"), "Enter"]);

@@ -17,8 +17,12 @@ const FILES: [&str; 3] = ["a/bucket.tf", "a/store.tf", "b/store.tf"];
 const EMPTY: &str = "# no blocks\n";
 
 /// Short sequences of actions on one file. Each starts with the file open, and leaves no unsaved
-/// edits. `edit` renames the buckets, `empty` deletes all blocks from the file, `delete` deletes
-/// the file itself, and `switch` checks out the other branch.
+/// edits. Besides `save`, `revert` and `close`, the actions are:
+///
+/// - `edit`: rename the buckets.
+/// - `empty`: delete all blocks from the file.
+/// - `delete`: delete the file itself.
+/// - `switch`: check out the other branch.
 const EPISODES: [&[&str]; 7] = [
     &["edit", "close"],
     &["switch"],
@@ -72,8 +76,8 @@ pub(super) fn generate(rounds: usize) -> Example {
                     .entry(contents)
                     .or_insert_with(|| list_fresh_diagnostics(&mirror));
                 steps.push(match action {
-                    // Don't compare diagnostics, because a fresh server can't know where the
-                    // deleted block was.
+                    // The editor replays `empty` as an ordinary edit. Its diagnostics aren't
+                    // compared, because a fresh server can't know where the deleted block was.
                     "empty" => json!({ "action": "edit", "target": target, "text": EMPTY }),
                     _ => json!({ "action": action, "target": target, "text": edited, "expected": expected }),
                 });

@@ -1,7 +1,14 @@
 //! Tests the VS Code extension in headless Chromium. The tests install code-server (VS Code for
-//! browsers) from npm, and build the extension from `editors/vscode`. Most of them set up a
-//! workspace and run a scenario from `editors/vscode/test`, which contains the assertions. A
-//! *script* drives the window with keyboard and mouse, and a *suite* calls the extension API.
+//! browsers) from npm, and build the extension from `editors/vscode`.
+//!
+//! Most tests set up a workspace and run a scenario, which contains the assertions. There are two
+//! kinds of scenario, both in `editors/vscode/test`:
+//!
+//! - A *script* (`NAME.mjs`) drives the window with keyboard and mouse.
+//! - A *suite* calls the extension API. The script `inside` starts the suite named in
+//!   `GANTRYCD_SUITE`, in a window that has opened the path in `GANTRYCD_OPENS`.
+//!
+//! The last two tests only check the extension's package files.
 
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, File};
@@ -293,7 +300,7 @@ fn opening_a_tf_file_starts_the_server_without_a_terraform_extension() {
 
 #[test]
 #[ignore = "installs VS Code"]
-fn diagnostics_match_a_fresh_server_throughout_a_random_session() {
+fn diagnostics_after_random_edits_match_those_of_a_newly_started_server() {
     let rounds = 1;
     run_suite("session", &super::session::generate(rounds));
 }
@@ -319,7 +326,7 @@ fn unsaved_edits_to_tfbackend_and_tf_files_update_diagnostics() {
 
 #[test]
 #[ignore = "installs VS Code"]
-fn breaking_module_upgrade_is_reported_without_cloud_credentials() {
+fn module_upgrade_that_breaks_another_stack_is_reported_without_cloud_credentials() {
     let upgrade = Upgrade::new();
     let path = format!("{}:{}", upgrade.tools, EDITOR.path.display());
     let environment = [
@@ -332,7 +339,7 @@ fn breaking_module_upgrade_is_reported_without_cloud_credentials() {
 
 #[test]
 #[ignore = "installs VS Code"]
-fn terragrunt_units_are_checked_after_a_refresh() {
+fn terragrunt_units_are_checked_against_their_fetched_state() {
     let units = AppliedUnits::refreshed();
     run_suite("terragrunt", &units.workspace);
 }
@@ -349,7 +356,8 @@ fn edits_that_would_break_other_stacks_are_reported_before_the_apply() {
     );
     index.publish(&events, &["live/alerts", "live/sales"]);
     index.publish(&orders, &[]);
-    // Without its state, `live/alerts` has to rely on what it published.
+    // Delete the state of `live/alerts`, so that the server has to use what that stack published to
+    // the index instead.
     events.remove("live/alerts/terraform.tfstate");
     // The suite takes the index's URL and the expected links from `.git/expected.json`. Lines 7 and
     // 10 are the data sources that read the two topics.
@@ -371,7 +379,7 @@ fn breaking_change_and_affected_stack_are_visible_without_hovering() {
 
 #[test]
 #[ignore = "installs VS Code"]
-fn screen_stays_up_to_date_through_edits_applies_pulls_and_expired_credentials() {
+fn warnings_stay_current_as_the_user_edits_applies_pulls_and_renews_credentials() {
     try_twice("screen", play_working_day);
 }
 
@@ -462,7 +470,7 @@ impl Screen for RemoteScreen {
 
 #[test]
 #[ignore = "installs VS Code"]
-fn saving_one_file_of_a_resource_move_writes_both_files() {
+fn saving_one_file_after_moving_a_resource_between_stacks_saves_both_files() {
     run_script("move", with_stack_to_split);
 }
 
@@ -514,7 +522,7 @@ fn the_hover_of_a_duplicate_needs_no_scrolling() {
 
 #[test]
 #[ignore = "installs VS Code"]
-fn quick_fix_opens_the_instructions_for_a_warning_as_rendered_markdown() {
+fn quick_fix_that_explains_how_to_resolve_a_warning_opens_rendered_markdown() {
     run_script("recipe", Example::copy);
 }
 
@@ -557,7 +565,7 @@ fn stacks_are_compared_across_the_repositories_open_in_a_window() {
 
 #[test]
 #[ignore = "installs VS Code"]
-fn packaged_extension_shows_findings_stacks_and_explanations() {
+fn main_features_work_when_the_extension_is_installed_from_its_vsix_package() {
     run_script("workbench", Example::copy);
 }
 
@@ -580,7 +588,7 @@ fn untrusted_workspace_cannot_set_the_server_path() {
 }
 
 #[test]
-fn extension_has_the_same_version_as_the_server_and_supports_it() {
+fn extension_version_matches_the_server_and_its_minimum_server_version_is_not_newer() {
     let package = fs::read_to_string(sources().join("package.json")).unwrap();
     let package: Value = serde_json::from_str(&package).unwrap();
     assert_eq!(package["version"], env!("CARGO_PKG_VERSION"));

@@ -67,7 +67,8 @@ const BREAKS_BILLING: &str = "live/billing` reads";
 /// The file that the editor opens at startup. It declares the topic `events`.
 pub(super) const FIRST_FILE: &str = "live/alerts/events.tf";
 
-/// Returns a file whose first four lines are a `resource` or `data` block and a blank line.
+/// Returns a file with a `resource` or `data` block for an SNS topic. Deleting its first four lines
+/// removes that block.
 fn topic(keyword: &str, name: &str) -> String {
     formatdoc! {r#"
         {keyword} "aws_sns_topic" "{name}" {{
@@ -203,7 +204,8 @@ impl WorkingDay {
 
     /// Performs every step of the day in an editor, and checks what the screen shows.
     pub(super) fn play(&self, screen: &mut impl Screen) {
-        // Deleting a topic is reported before any state is fetched, without contacting AWS.
+        // Deleting the topic `events` is reported before any state is fetched, without contacting
+        // AWS.
         screen.wait_for(FETCH_PROMPT);
         screen.delete_first_lines(4);
         screen.wait_for(BREAKS_BILLING);
@@ -234,7 +236,8 @@ impl WorkingDay {
         self.pull_an_applied_change(screen);
         self.check_out_branch_with_unknown_backend(screen);
 
-        // The credentials expire, and the user retries after renewing them.
+        // The credentials expire, so the next automatic fetch fails. A retry shows the reason, and
+        // another one succeeds once they have been renewed.
         self.proxy.has_expired.store(true, Ordering::SeqCst);
         screen.wait_for("fetch failed");
         screen.click_status(":GantrycdRetry");
@@ -243,7 +246,8 @@ impl WorkingDay {
         screen.choose("Retry", ":GantrycdRetry");
         screen.wait_until_gone("fetch failed");
 
-        // After a restart, missing state is fetched without asking again.
+        // Delete the cached state. After a restart, it is fetched without asking again, including
+        // the topic `sales` that the colleague added.
         std::fs::remove_dir_all(self.own.path(".gantrycd/state/live")).unwrap();
         screen.restart();
         self.wait_for_cached_state("billing", "sales");

@@ -1,7 +1,9 @@
 //! Tests how the language server copes when the organization index's database is down or
-//! unresponsive, and that it closes an idle connection. It runs on a test clock, which `advance`
-//! moves forward, and `expect_state` checks the connection status that it reports. The editor opens
-//! the repository `events`, whose topic `sales` is read by the repository `orders`.
+//! unresponsive, and that it closes an idle connection. The editor opens the repository `events`,
+//! whose topic `sales` is read by the repository `orders`.
+//!
+//! The language server runs on a test clock, which `advance` moves forward. `expect_state` checks
+//! the connection status that it reports: `waiting`, `answered` or `unreachable`.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -28,7 +30,7 @@ const MOMENT: Duration = Duration::from_millis(1);
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn connection_is_closed_after_the_idle_timeout() {
+fn language_server_closes_an_idle_database_connection_after_the_timeout() {
     let index = Index::new();
     let checkout = Repository::events(Example::empty());
     let mut editor = IndexEditor::start(&checkout, &index.url("reader"), SALES);
@@ -46,9 +48,10 @@ fn connection_is_closed_after_the_idle_timeout() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn editor_uses_cached_responses_while_the_database_is_down() {
+fn editor_keeps_cross_repository_findings_while_the_database_is_down_and_then_reconnects() {
     let mut postgres = Postgres::started();
-    // This test stops PostgreSQL, so it can't use the instance that the other tests share.
+    // This test stops PostgreSQL, so it can't use the instance that the other tests share. Create
+    // an index in a database named `own`.
     set_up(&postgres, "own");
     let (events, orders) = (Repository::events(Example::empty()), Repository::orders());
     let (reader, publisher) = (
@@ -56,7 +59,7 @@ fn editor_uses_cached_responses_while_the_database_is_down() {
         postgres.url("publisher", "own"),
     );
     assert_eq!(orders.run(&publisher, &["publish"]).code, 0);
-    // Delete the topic that `orders` reads.
+    // Delete the topic that `orders` reads, by replacing the stack's blocks with just its output.
     events.write_blocks("live/sales", "output \"arn\" { value = 1 }\n");
     let has_outage_caveat =
         |it: &[Value]| message(it).contains("its last response is less than a minute old");
@@ -98,7 +101,8 @@ fn editor_uses_cached_responses_while_the_database_is_down() {
     first.advance(MOMENT);
     first.expect_state("answered");
     assert!(!has_outage_caveat(&first.expect_diagnostics()));
-    // It has logged each status (answered, unreachable, answered), but never shown a notification.
+    // It has logged each status (answered, unreachable, answered), but never shown the user a
+    // message.
     let log = first.take_log();
     assert_eq!(log.len(), 3, "{log:#?}");
     assert_eq!(first.take_notices(), [""; 0]);
@@ -108,7 +112,7 @@ fn editor_uses_cached_responses_while_the_database_is_down() {
 #[ignore = "needs PostgreSQL"]
 fn lsp_requests_are_answered_while_the_database_hangs() {
     let (index, events, _) = Index::with_two_repositories();
-    // The proxy lets the login through, and then never responds.
+    // The proxy lets the login through, followed by zero queries, so the first query hangs.
     let proxy = PostgresProxy::start(index.postgres.port, 0);
     let url = format!(
         "postgres://reader@127.0.0.1:{}/{}",
@@ -120,7 +124,8 @@ fn lsp_requests_are_answered_while_the_database_hangs() {
         .hold(Hold::Network);
     let mut editor = IndexEditor::start_from(builder, SALES);
     editor.wait_until("the index is queried", |_| proxy.round_trips() > 0);
-    // A syntax error above the topic is reported, and the topic, now one line down, has a hover.
+    // Insert a stray `}` above the topic. The syntax error is still reported, and the topic, now
+    // one line down, still has a hover.
     editor.replace_lines(FIRST_BLOCK_LINE, FIRST_BLOCK_LINE, "}\n");
     editor.expect_diagnostics();
     assert!(editor.hover_line(FIRST_BLOCK_LINE + 1).contains("Identity"));

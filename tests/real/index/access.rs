@@ -32,16 +32,21 @@ fn each_database_role_has_only_the_privileges_it_needs() {
         "located_stack",
         "current_stack",
     ];
-    // Each statement is paired with whether the reader, publisher and auditor may run it. `table x`
-    // is short for `select * from x`. Readers are limited to the two views that mask hidden names.
+    // Each statement is paired with who may run it, as `[reader, publisher, auditor]`. `table x` is
+    // short for `select * from x`.
+    //
+    // Only publishers and auditors may read the tables above, which contain hidden names.
     let reads = tables.map(|table| (format!("table gantrycd_index.{table}"), [false, true, true]));
     let others = [
+        // Everyone may read the two views that mask hidden names.
         ("table gantrycd_index.visible_resource", [true; 3]),
         ("table gantrycd_index.visible_state", [true; 3]),
+        // Only publishers may change the data.
         (
             "delete from gantrycd_index.stack where false",
             [false, true, false],
         ),
+        // No role may change the schema or its version.
         ("update gantrycd_index.version set version = 9", [false; 3]),
         ("alter table gantrycd_index.stack add x text", [false; 3]),
         ("create table gantrycd_index.x ()", [false; 3]),
@@ -101,7 +106,7 @@ fn all_output(index: &Index, events: &Repository) -> Vec<String> {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn hidden_repository_reveals_its_contact_but_not_its_name() {
+fn repository_published_as_hidden_reveals_its_contact_but_not_its_name() {
     let index = Index::new();
     let (events, vault) = (
         Repository::events(Example::empty()),
@@ -137,6 +142,7 @@ fn hidden_repository_reveals_its_contact_but_not_its_name() {
              you may not see"
         ]
     );
+    // `elsewhere` lists the blocks in other repositories. Drop its null fields and the date.
     let mut other_stack = report["findings"][0]["elsewhere"][0].clone();
     other_stack
         .as_object_mut()
@@ -164,7 +170,8 @@ fn hidden_repository_reveals_its_contact_but_not_its_name() {
         !visible.contains("vault") && !visible.contains("sales"),
         "{visible}"
     );
-    // Even the repository's own clone can't use its published resources instead of state.
+    // A clone without state normally falls back on what its repository published. That doesn't work
+    // for a hidden repository, so its stack still counts as having no state.
     assert_eq!(
         index.check(&vault.fresh_clone(), &[])["summary"]["stacks_without_state"],
         1
@@ -178,7 +185,7 @@ fn hidden_repository_reveals_its_contact_but_not_its_name() {
             .to_string()
             .contains("ask the index administrator")
     );
-    // Only `index forget` makes the repository visible again.
+    // The repository only becomes visible after `index forget` and a new `publish`.
     vault.run(
         &index.url("publisher"),
         &["index", "forget", "github.com/acme/vault"],
@@ -189,7 +196,7 @@ fn hidden_repository_reveals_its_contact_but_not_its_name() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn breaking_a_consumer_in_a_hidden_repository_is_still_reported() {
+fn breaking_a_downstream_stack_is_reported_even_if_its_repository_is_published_as_hidden() {
     let (index, events, orders) = Index::with_two_repositories();
     orders.write(
         "gantrycd.hcl",

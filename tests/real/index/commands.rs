@@ -57,7 +57,7 @@ fn index_init_is_idempotent_and_can_print_working_sql() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn auditor_sees_hidden_stacks_in_index_status_and_index_duplicates() {
+fn status_and_duplicates_commands_show_hidden_repositories_to_the_auditor_role() {
     let (index, events, _) = Index::with_two_repositories();
     let web = with_topic("web", "sales");
     web.write(
@@ -114,7 +114,7 @@ fn auditor_sees_hidden_stacks_in_index_status_and_index_duplicates() {
 /// same duplicates without the index. `GANTRYCD_REPOSITORIES` sets the number of repositories.
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn index_duplicates_agrees_with_export_on_random_repositories() {
+fn index_duplicates_command_finds_the_same_duplicates_as_a_local_export_of_all_repositories() {
     let index = Index::new();
     let count = std::env::var("GANTRYCD_REPOSITORIES").map_or(30, |it| it.parse().unwrap());
     let (all, seed) = (Repository::new("all", Example::empty()), 29);
@@ -128,8 +128,9 @@ fn index_duplicates_agrees_with_export_on_random_repositories() {
     ];
     for number in 0..count {
         let resources = addresses.iter().enumerate().map(|(position, address)| {
-            // Random names make repositories collide. Alternating even and odd numbers keeps one
-            // state from managing the same topic twice.
+            // Names are drawn from a small range, so that repositories sometimes manage the same
+            // topic. Topic `a` always gets an even number and `b` an odd one, so that they never
+            // collide within one state.
             let mut attributes =
                 topic_attributes(&format!("t{}", random.below(count) * 2 + position % 2));
             // A third of the objects get a realm tag, and only collide within that realm.
@@ -140,6 +141,7 @@ fn index_duplicates_agrees_with_export_on_random_repositories() {
             (*address, attributes)
         });
         let name = format!("r{number}");
+        // The arguments after the stack are the state's lineage and serial.
         all.write_state(
             &format!("{name}/stack"),
             &name,
@@ -236,10 +238,10 @@ fn explain_finds_the_stack_that_manages_an_arn_from_any_directory() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn graph_includes_adjacent_stacks_from_other_repositories_even_without_state() {
+fn graph_includes_upstream_and_downstream_stacks_from_other_repositories() {
     let (index, events, orders) = Index::with_two_repositories();
     // Two hidden repositories also manage the topic `alerts`. Graphs merge them into one node,
-    // `hidden stacks: ask keys`.
+    // which names only their contact, `keys`: `hidden stacks: ask keys`.
     for name in ["one", "two"] {
         let hidden = with_topic(name, "alerts");
         hidden.write(
@@ -306,7 +308,8 @@ fn graph_includes_adjacent_stacks_from_other_repositories_even_without_state() {
         edges(&events, &["--index", "--stack", "live/sales"]),
         [format!("{reader} reads 2 of live/sales")]
     );
-    // From the other side, the owners are only known with `--index`.
+    // From `orders`, the owners are only known with `--index`. The hidden node counts two objects,
+    // one `alerts` topic for each hidden repository.
     assert_eq!(edges(&orders, &[]), ["unowned"]);
     assert_eq!(
         edges(&orders, &["--index"]),
@@ -316,7 +319,8 @@ fn graph_includes_adjacent_stacks_from_other_repositories_even_without_state() {
             "live/orders reads 2 of live/sales in github.com/acme/events"
         ]
     );
-    // Every format links to the consumer's file, whatever the line number.
+    // Every format links to the consumer's file. Strip the line number from the expected link,
+    // since any line will do.
     let link = orders.link("orders", "live/orders/main.tf", 7);
     for format in ["dot", "mermaid", "svg", "html"] {
         let outcome = graph(&events, &[format, "--index"]);

@@ -1,6 +1,8 @@
 //! Tests that the organization index stays consistent when publishers arrive out of order, run
-//! concurrently or are killed, and how many round trips a lookup takes. `Index::sql` returns one
-//! line per row, with `|` between the columns.
+//! concurrently or are killed, and how many round trips a lookup takes.
+//!
+//! The table `stack` has each stack's state serial and commit, and `resource_index` has a row for
+//! each of its resources. `Index::sql` returns one line per row, with `|` between the columns.
 
 use std::process::Stdio;
 use std::sync::Barrier;
@@ -40,14 +42,16 @@ fn permutations<T: Copy>(items: &[T]) -> Vec<Vec<T>> {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn highest_serial_and_newest_commit_win_in_any_publishing_order() {
+fn index_keeps_the_highest_state_serial_and_then_the_newest_commit_in_any_publishing_order() {
     let index = Index::new();
     let client = IndexClient::open(&index.url("publisher"));
     // Each entry is a state serial and a commit, where a higher number is a newer commit. The last
     // one applies an older commit again, and must still win because of its serial.
     let history = [(3, 30), (4, 40), (4, 41), (5, 50), (6, 10)];
-    // The expected result is `SERIAL|COMMIT|LINE|ROW_COUNT`. Each permutation gets its own stack
-    // with two queues, so there are 2 × 5! and 2 × 3! rows.
+    // Publish the history in every possible order, each to a stack of its own. All stacks must end
+    // up the same, so the query returns one line: `SERIAL|COMMIT|LINE|ROW_COUNT`. With two queues
+    // per stack, there are 240 rows for the 120 orders of five entries, and 12 for the 6 orders of
+    // three.
     for (repository, versions, expected) in [
         ("all", &history[..], "6|10|6|240"),
         // Of two publications with the same serial, the newer commit wins.
@@ -75,7 +79,7 @@ fn highest_serial_and_newest_commit_win_in_any_publishing_order() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn highest_serial_wins_when_eight_publishers_race_for_one_stack() {
+fn index_keeps_the_highest_state_serial_when_a_stack_is_published_concurrently() {
     let index = Index::new();
     let (url, start) = (index.url("publisher"), Barrier::new(8));
     thread::scope(|scope| {
@@ -95,8 +99,8 @@ fn highest_serial_wins_when_eight_publishers_race_for_one_stack() {
             });
         }
     });
-    // All 200 stacks must have serial 8 and only its two queues. `NAME` stands for the stack's
-    // name.
+    // All 200 stacks must have serial 8, and only the two queues from that serial. Each line is
+    // `SERIAL|LINE|QUEUE|ROW_COUNT`, where `NAME` stands for the stack's name.
     let rows = "select serial, line, replace(cloud_identity_id, name, 'NAME'), count(*) \
                 from resource_index join stack s on s.id = stack_id group by 1, 2, 3 order by 3";
     assert_eq!(index.sql(rows), "8|8|NAME|200\n8|8|NAME-8|200");
@@ -123,7 +127,7 @@ fn publishing_the_same_stacks_in_opposite_orders_does_not_deadlock() {
             });
         }
     });
-    // Both queues of all ten stacks come from the last serial, 9.
+    // All 20 queues (two in each stack) have line 9, so they come from the last serial.
     assert_eq!(
         index.sql("select line, count(*) from resource_index group by 1"),
         "9|20"
@@ -182,7 +186,7 @@ fn killed_publisher_leaves_the_index_unchanged() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn lookup_takes_one_round_trip_unless_the_result_exceeds_the_row_limit() {
+fn index_query_takes_one_database_round_trip_unless_its_result_is_too_large() {
     let index = Index::new();
     let ids = || (0..2000).map(|number| number.to_string());
     IndexClient::open(&index.url("publisher")).publish(

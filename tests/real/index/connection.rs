@@ -102,13 +102,15 @@ fn password_sources_are_tried_in_order_without_leaking_the_password() {
         format!("guarded:{PASSWORD}"),
         format!("guarded:{PASSWORD}-2"),
     );
+    // The role `guarded` can't log in without a password.
     assert_eq!(status("guarded", ""), "denied");
     // A password in the URL takes precedence over the environment.
     assert_eq!(status(&right, "wrong"), "answered");
     assert_eq!(status(&wrong, PASSWORD), "denied");
     assert_eq!(status("guarded", PASSWORD), "answered");
+    // `Repository::command` points `PGPASSFILE` at this password file.
     events.write(".git/pgpass", format!("127.0.0.1:*:*:guarded:{PASSWORD}\n"));
-    // A password file that others can read is ignored.
+    // The password file is ignored if other users can read it.
     for (mode, expected) in [(0o644, "denied"), (0o600, "answered")] {
         fs::set_permissions(events.path(".git/pgpass"), fs::Permissions::from_mode(mode)).unwrap();
         assert_eq!(status("guarded", ""), expected);
@@ -142,7 +144,8 @@ fn password_sources_are_tried_in_order_without_leaking_the_password() {
     for message in editor.take_all() {
         assert!(!message.to_string().contains(PASSWORD), "{message}");
     }
-    // The recording includes the settings changes, yet no file contains the password.
+    // The `--record` file includes the settings changes, yet no file contains the password: `grep`
+    // finds nothing and exits with 1.
     assert!(
         events
             .read(".git/lsp.json")
@@ -187,9 +190,10 @@ fn child_processes_do_not_inherit_the_index_url_or_password() {
     }
 }
 
-/// Otherwise, a repository's author could choose where the user's password is sent.
+/// If `gantrycd.hcl` could set the URL, a repository's author could choose where the user's
+/// password is sent.
 #[test]
-fn index_server_in_gantrycd_hcl_is_rejected_and_never_contacted() {
+fn database_url_set_in_gantrycd_hcl_is_rejected_and_never_contacted() {
     let (web, listener) = (
         with_topic("web", "a"),
         TcpListener::bind("127.0.0.1:0").unwrap(),
@@ -204,6 +208,7 @@ fn index_server_in_gantrycd_hcl_is_rejected_and_never_contacted() {
         "#},
     );
     let report = web.run("", &["check", "--format", "json"]).json();
+    // `workspace-file` is the code for a mistake in `gantrycd.hcl`.
     assert_eq!(report["findings"][0]["code"], "workspace-file");
     assert!(
         report["findings"][0]["message"]
@@ -224,6 +229,7 @@ fn index_server_in_gantrycd_hcl_is_rejected_and_never_contacted() {
 fn unavailable_index_is_a_warning_by_default_and_an_error_with_require_index() {
     let index = Index::new();
     let web = with_topic("web", "a");
+    // This port accepts connections, but never responds.
     let unresponsive = TcpListener::bind("127.0.0.1:0").unwrap();
     let on_port = |port| format!("postgres://reader@127.0.0.1:{port}/a");
     let mut check = web.command(&on_port(unresponsive.local_addr().unwrap().port()));

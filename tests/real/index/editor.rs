@@ -169,7 +169,7 @@ fn deleting_a_topic_warns_about_its_consumer_in_another_repository() {
         );
         assert!(editor.hover_line(output_line).contains(&link(17)));
 
-        // Deleting the topic produces a warning in its place, with two quick fixes to check.
+        // Deleting the topic produces a warning in its place.
         editor.replace_lines(topic_line, output_line, "");
         let found = editor.expect_diagnostics();
         let title = "The next apply destroys a topic that stack \
@@ -179,6 +179,7 @@ fn deleting_a_topic_warns_about_its_consumer_in_another_repository() {
             (&found[0]["severity"], &found[0]["range"]["start"]["line"]),
             (&json!(WARNING), &json!(topic_line))
         );
+        // One quick fix keeps the topic, and another opens the consumer in the browser.
         let actions = editor.code_actions(SALES, [topic_line, 0, topic_line, 0], None);
         assert!(
             actions[0]["title"]
@@ -201,7 +202,7 @@ fn deleting_a_topic_warns_about_its_consumer_in_another_repository() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn lenses_and_output_checks_reach_upstream_stacks_in_another_repository() {
+fn code_lenses_and_missing_output_warnings_work_for_an_upstream_stack_in_another_repository() {
     let (index, events, orders) = Index::with_two_repositories();
     // Without an editor setting, the index's URL comes from the environment.
     let command = orders.command(&index.url("reader"));
@@ -210,7 +211,7 @@ fn lenses_and_output_checks_reach_upstream_stacks_in_another_repository() {
         ["sales", "alerts"].map(|it| format!("owned by live/{it} in github.com/acme/events"));
     // The first two lenses are on the topics' data sources. The third is on the
     // `terraform_remote_state` block, and links to the upstream stack's backend on line 2.
-    let (remote_state_line, last_line) = (12, 16);
+    let (remote_state_line, last_line) = (12, 16); // Zero-based.
     let lenses = editor.expect_lenses(&[&sales, &alerts, &sales]);
     assert_eq!(
         editor.opened_link(&lenses[2]),
@@ -246,6 +247,7 @@ fn code_lens_counts_consumers_inside_and_outside_the_workspace() {
         &[("data.aws_sns_topic.sales", topic_attributes("sales"))],
     );
     let mut editor = IndexEditor::start(&events, &index.url("reader"), SALES);
+    // The first lens is on the topic, and the second on the output.
     let lenses = editor.expect_lenses(&["read by 2 stacks, 1 outside this workspace", READ_BY]);
     // With several consumers, the lens lists them instead of opening a link.
     assert_eq!(lenses[0]["command"], "gantrycd.showReferences");
@@ -280,7 +282,8 @@ fn renaming_an_output_is_refused_if_another_repository_may_read_it() {
         ),
         // Nothing reads this one, so it's renamed.
         ("reader", alerts, r#""newText":"topic""#),
-        // This role doesn't exist, so consumers can't be ruled out.
+        // There is no database role `stranger`, so the index can't be queried and consumers can't
+        // be ruled out.
         (
             "stranger",
             alerts,

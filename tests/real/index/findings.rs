@@ -1,8 +1,13 @@
 //! Tests what `check` finds across repositories through the organization index: with state, in a
-//! fresh clone, and with a saved plan. In `Index::with_two_repositories`, the repository `events`
-//! manages the topics `sales` and `alerts`. The repository `orders` reads them on lines 7 and 10,
-//! and an output of `live/sales` on line 17. `titles` formats findings as `SEVERITY CODE: TITLE`,
-//! and a finding's `elsewhere` field lists the blocks involved in other repositories.
+//! fresh clone, and with a saved plan.
+//!
+//! In `Index::with_two_repositories`, the repository `events` manages the topics `sales` and
+//! `alerts`. The repository `orders` reads them on lines 7 and 10, and an output of `live/sales` on
+//! line 17. `with_topic(name, topic)` creates a repository whose stack `live/{name}` manages that
+//! topic.
+//!
+//! `titles` formats findings as `SEVERITY CODE: TITLE`, and a finding's `elsewhere` field lists the
+//! blocks involved in other repositories.
 
 use gantrycd_support::organization::{Index, Repository, topic, topic_attributes};
 use indoc::{formatdoc, indoc};
@@ -15,23 +20,23 @@ const ORDERS: &str = "stack `live/orders in github.com/acme/orders`";
 /// The output of `live/sales`, for edits that should keep it.
 const OUTPUT: &str = "output \"arn\" { value = 1 }\n";
 
-/// Replaces a stack's blocks and returns the report from `check`. Also asserts that a fresh clone,
-/// which has no state, gets the same findings from the same edit.
+/// Replaces a stack's blocks and returns the report from `check`. Also asserts that the same edit
+/// has the same findings in a fresh clone, which has no state and uses what was published instead.
 #[track_caller]
 fn check_edit(index: &Index, repository: &Repository, stack: &str, blocks: &str) -> Value {
     let clone = repository.fresh_clone();
-    let [report, of_clone] = [repository, &clone].map(|checkout| {
+    let [report, clone_report] = [repository, &clone].map(|checkout| {
         checkout.write_blocks(stack, blocks);
         index.check(checkout, &[])
     });
-    assert_eq!(titles(&of_clone), titles(&report), "in a fresh clone");
-    assert_eq!(of_clone["summary"]["stacks_without_state"], 0);
+    assert_eq!(titles(&clone_report), titles(&report), "in a fresh clone");
+    assert_eq!(clone_report["summary"]["stacks_without_state"], 0);
     report
 }
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn removing_a_topic_breaks_its_reader_in_another_repository() {
+fn removing_a_topic_that_another_repository_reads_is_reported_unless_the_topic_survives() {
     let (index, events, orders) = Index::with_two_repositories();
     // Checks `live/sales` with its topic replaced by `blocks`.
     let check =
@@ -63,7 +68,8 @@ fn removing_a_topic_breaks_its_reader_in_another_repository() {
             link
         ])
     );
-    // `related` is empty, because it only lists locations in this repository.
+    // `harm` is the effect on the other stack. `related` is empty, because it only lists locations
+    // in this repository.
     assert_eq!(
         (&finding["harm"], &finding["related"]),
         (&json!("breaks"), &json!([]))
@@ -75,7 +81,7 @@ fn removing_a_topic_breaks_its_reader_in_another_repository() {
     assert_eq!(titles(&index.check(&events, &["live/alerts"])), NO_FINDINGS);
     assert_eq!(events.run("", &["check"]).code, 0);
 
-    // Changing the topic's name destroys it too.
+    // Changing the `name` argument from `sales` to `sold` destroys the topic too.
     let renamed = topic("resource", "sales").replace(r#"= "sales""#, r#"= "sold""#);
     assert_eq!(titles(&check(&renamed)), expected);
     // Forgetting the topic leaves it in place for the consumer.
@@ -99,7 +105,7 @@ fn removing_a_topic_breaks_its_reader_in_another_repository() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn saved_plan_that_deletes_a_consumed_topic_is_reported_without_state() {
+fn plan_that_deletes_a_topic_another_repository_reads_is_reported_without_state() {
     let (index, events, orders) = Index::with_two_repositories();
     let clone = events.fresh_clone();
     // Checks a plan that performs `actions` on the topic, leaving it with the attributes `after`.
@@ -179,7 +185,7 @@ fn removing_a_consumed_output_and_reading_a_missing_one_are_both_reported() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn duplicate_is_a_warning_only_if_the_next_apply_destroys_or_takes_it_over() {
+fn duplicate_across_repositories_is_a_note_unless_the_next_apply_destroys_or_takes_it_over() {
     let index = Index::new();
     let (web, orders) = (with_topic("web", "sales"), with_topic("orders", "sales"));
     // Both manage the same topic, which only shows once `orders` has published it.
@@ -223,7 +229,8 @@ fn duplicate_is_a_warning_only_if_the_next_apply_destroys_or_takes_it_over() {
     );
     assert_eq!(titles(&check(&ignored)), NO_FINDINGS);
 
-    // A third repository declares the topic, which both of the others already manage.
+    // A third repository, which so far only manages the topic `own`, adds the topic `sales`. The
+    // finding lists both of the stacks that already manage it.
     let other = with_topic("other", "own");
     index.publish(&other, &[]);
     let blocks = topic("resource", "own") + &topic("resource", "sales");
@@ -242,7 +249,7 @@ fn duplicate_is_a_warning_only_if_the_next_apply_destroys_or_takes_it_over() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn findings_within_the_workspace_do_not_depend_on_the_index() {
+fn finding_between_stacks_of_one_repository_is_the_same_with_and_without_the_index() {
     let (index, events, _) = Index::with_two_repositories();
     // Add a consumer of the topic `sales` to the same repository, and then delete the topic.
     let applied = ("data.aws_sns_topic.sales", topic_attributes("sales"));
@@ -252,7 +259,8 @@ fn findings_within_the_workspace_do_not_depend_on_the_index() {
     index.publish(&events, &[]);
     let report = check_edit(&index, &events, "live/sales", OUTPUT);
     let mut without_index = events.run("", &["check", "--format", "json"]).json();
-    // Only `group` may differ, because it also counts the affected stacks in other repositories.
+    // The finding about `live/mail` is the same without the index. Only its `group` field may
+    // differ, because that also counts the affected stacks in other repositories.
     without_index["findings"][0]["group"] = report["findings"][0]["group"].clone();
     assert_eq!(without_index["findings"], json!([report["findings"][0]]));
     assert_eq!(
@@ -263,8 +271,8 @@ fn findings_within_the_workspace_do_not_depend_on_the_index() {
             format!("warning breaks-reader: The next apply destroys a topic that {ORDERS} reads")
         ]
     );
-    // In a fresh clone, `live/mail` has no state and isn't being checked. It's still reported as a
-    // consumer, until its data source is deleted too.
+    // In a fresh clone, `live/mail` has no state, and only `live/sales` is checked. Both findings
+    // remain, until deleting the data source in `live/mail` resolves the first.
     let clone = events.fresh_clone();
     clone.write_blocks("live/sales", OUTPUT);
     assert_eq!(
@@ -310,8 +318,8 @@ fn recreating_an_object_under_the_same_name_does_not_break_lookups_by_name() {
             .sql("table visible_resource")
             .contains("not-in-the-id")
     );
-    // Renaming the resource from `a` to `b` destroys the group and creates one called `name`. The
-    // lookup only keeps working if that is the same name as before.
+    // Renaming the resource from `a` to `b` destroys the group and creates a new one. The lookup
+    // only keeps working if the new group's `name` argument is the same as before.
     let check = |name| {
         titles(&check_edit(
             &index,
@@ -329,7 +337,7 @@ fn recreating_an_object_under_the_same_name_does_not_break_lookups_by_name() {
 /// `network` manages, and can't do without that zone (`destroys-parent`).
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn overwritten_setting_and_destroyed_parent_are_reported_across_repositories() {
+fn overwriting_a_bucket_notification_or_deleting_a_dns_zone_is_reported_across_repositories() {
     let index = Index::new();
     let notification = |bucket: &str| {
         formatdoc! {r#"
@@ -404,7 +412,7 @@ fn overwritten_setting_and_destroyed_parent_are_reported_across_repositories() {
 /// another stack added with `google_project_iam_member`.
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn iam_binding_that_removes_a_member_is_reported_in_both_repositories() {
+fn iam_binding_that_removes_a_member_added_by_another_repository_is_reported_in_both() {
     let index = Index::new();
     let grant = |kind: &str, argument: &str| {
         formatdoc! {r#"
@@ -422,6 +430,7 @@ fn iam_binding_that_removes_a_member_is_reported_in_both_repositories() {
         "\"group:orders@shop.example\"",
     );
     let attributes = json!({ "project": "shop", "role": "roles/sql" });
+    // The repository `access` manages the binding, and `orders` adds a member to the same role.
     let access = Repository::with_stack(
         "access",
         &binding(dba),
@@ -486,8 +495,8 @@ fn a_finding_says_how_old_the_published_state_is() {
     let web = with_topic("web", "sales");
     index.publish(&with_topic("orders", "sales"), &[]);
     index.sql("update stack set published_at = now() - interval '9 days'");
-    // The message only mentions `max_age_days` if the state is older than that.
-    for (days, is_old) in [(7, true), (10, false)] {
+    // The message only mentions `max_age_days` if the state, which is 9 days old, exceeds it.
+    for (days, is_too_old) in [(7, true), (10, false)] {
         web.write(
             "gantrycd.hcl",
             formatdoc! {"
@@ -499,7 +508,7 @@ fn a_finding_says_how_old_the_published_state_is() {
         let report = index.check(&web, &[]);
         let message = report["findings"][0]["message"].as_str().unwrap();
         assert!(message.contains("was published 9 days ago"), "{message}");
-        assert_eq!(message.contains("max_age_days"), is_old, "{message}");
+        assert_eq!(message.contains("max_age_days"), is_too_old, "{message}");
         assert_eq!(report["findings"][0]["severity"], "information");
     }
 }
