@@ -7,7 +7,7 @@ use gantrycd_support::test_editor::TestEditor;
 use indoc::indoc;
 
 #[test]
-fn unlisted_backend_config_file_causes_a_notice_to_run_gantrycd_ls_init() {
+fn server_suggests_init_if_a_backend_config_file_is_not_listed_in_gantrycd_hcl() {
     let workspace = Example::empty();
     workspace.write(
         "net/main.tf",

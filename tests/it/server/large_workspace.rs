@@ -8,7 +8,7 @@ use indoc::formatdoc;
 const OPENED: &str = "s0/main.tf";
 
 #[test]
-fn every_stack_is_diagnosed_when_the_open_file_is_analyzed_first() {
+fn opening_a_file_during_startup_neither_loses_nor_repeats_the_diagnostics_of_any_stack() {
     let example = Example::empty();
     let stack_with_queue = |id: &str, realm: &str| {
         formatdoc! {r#"

@@ -127,8 +127,9 @@ fn definitions_are_plain_locations_if_the_client_does_not_support_links() {
 }
 
 #[test]
-fn references_list_data_sources_consumers_and_duplicates() {
+fn find_references_on_a_resource_lists_its_consumers_and_duplicates_in_other_stacks() {
     let (example, mut editor) = start();
+    // The last argument says whether to list the resource itself too.
     let mut references = |file: &str, snippet: &str, include_declaration: bool| {
         let mut params = editor.params_at(file, snippet);
         params["context"] = json!({ "includeDeclaration": include_declaration });
@@ -159,6 +160,7 @@ fn references_list_data_sources_consumers_and_duplicates() {
 #[test]
 fn definitions_follow_unsaved_changes_in_both_stacks() {
     let (example, mut editor) = start_with(modern_capabilities(), json!(null));
+    // Convert the resource's file to CRLF, and put comments above the text and before both headers.
     let text = example.read(OWNER).replace('\n', "\r\n");
     let header = r#"resource "aws_acm_certificate""#;
     let moved = text.replace(header, &format!("/* 🌍é */ {header}"));
@@ -312,7 +314,7 @@ fn lenses(editor: &mut TestEditor, example: &Example, file: &str) -> Vec<String>
 }
 
 #[test]
-fn lenses_show_readers_duplicates_and_owners() {
+fn code_lenses_name_the_other_stacks_that_use_or_manage_the_same_object() {
     let (example, mut editor) = start();
     assert_eq!(
         lenses(&mut editor, &example, OWNER),
@@ -395,7 +397,7 @@ fn inlay_hints_appear_only_once_they_are_enabled() {
 }
 
 #[test]
-fn breaking_change_replaces_the_usual_code_lens_of_its_block() {
+fn block_with_a_breaking_change_has_a_code_lens_only_on_the_edited_line() {
     let (example, file) = (Example::copy(), "live/web/security.tf");
     // Changing the description of a security group forces its replacement, which breaks another
     // stack that depends on it.
@@ -412,7 +414,8 @@ fn breaking_change_replaces_the_usual_code_lens_of_its_block() {
         .unwrap()
         .iter()
         .map(|it| it["range"]["start"]["line"].as_u64().unwrap());
-    // The block's only lens is on the edited line, rather than on its header.
+    // The security group is the file's first block, and an ingress rule follows it. The group's
+    // only lens is on the edited line, rather than on its header.
     let [edited_line, ..] = editor.locate(file, "New ").map(u64::from);
     let [next_block, ..] = editor.locate(file, "ingress_rule").map(u64::from);
     let in_block = lines.filter(|line| *line < next_block);
@@ -434,7 +437,7 @@ fn lenses_can_be_turned_off() {
 }
 
 #[test]
-fn lenses_are_refreshed_once_typing_pauses_after_a_dependency_changes() {
+fn code_lenses_are_not_refreshed_until_typing_pauses() {
     let (example, mut editor) = start_with(
         modern_capabilities(),
         json!({ "inlayHints": { "enable": true } }),
@@ -446,7 +449,8 @@ fn lenses_are_refreshed_once_typing_pauses_after_a_dependency_changes() {
     assert_eq!(count_refreshes(&mut editor), [0, 0]);
     editor.release(Hold::Pauses);
     assert_eq!(count_refreshes(&mut editor), [1, 1]);
-    // The data source is ignored now, so the certificate is only used, and no longer read.
+    // The data source is ignored now, so the certificate's lens says "used by" instead of "read and
+    // used by".
     assert!(lenses(&mut editor, &example, OWNER)[1].contains(": used by live/web"));
     editor.finish();
 }

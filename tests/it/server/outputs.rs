@@ -1,8 +1,7 @@
 //! Tests the findings, code lenses, references, completion and fixes for outputs that other stacks
-//! read.
+//! read. Most tests use the language server, and two also run `gantrycd-ls check`.
 //!
-//! `$0` marks a position in a snippet of a file, and two of them mark a range. `editor.problems`
-//! returns `LINE SEVERITY CODE`.
+//! `$0` marks a position in a snippet of a file, and two of them mark a range.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::test_editor::TestEditor;
@@ -53,7 +52,7 @@ fn workspace() -> Example {
 }
 
 #[test]
-fn output_lens_and_references_lead_to_the_stacks_that_read_it() {
+fn code_lens_and_references_of_an_output_lead_to_the_stacks_that_read_it() {
     let example = workspace();
     let mut editor = TestEditor::start(example.root());
     editor.open(OUTPUTS);
@@ -81,6 +80,7 @@ fn output_lens_and_references_lead_to_the_stacks_that_read_it() {
 fn output_names_of_the_upstream_stack_are_completed() {
     let example = workspace();
     let mut editor = TestEditor::start(example.root());
+    // Each case has an expression in `app`, and whether the outputs of `net` are offered at `$0`.
     for (value, is_completed) in [
         ("data.terraform_remote_state.net.outputs.$0", true),
         ("local.alias.$0", true),
@@ -164,8 +164,8 @@ fn renamed_output_is_reported_with_a_fix_that_updates_its_readers() {
         assert_eq!(fix["edit"]["changes"], edits);
         // Update the only reader that needs the output, which resolves the finding and its fixes.
         editor.open_with(READER, "locals { a = local.net.network }\n");
-        // A note says to apply `net` first, but only if state shows that `network` doesn't exist
-        // yet.
+        // A note on line 1 says to apply `net` first, but only if state shows that `network`
+        // doesn't exist yet.
         let note = has_state.then_some("1 information apply-order");
         assert_eq!(editor.problems(READER), note.as_slice());
         assert!(
@@ -228,7 +228,7 @@ fn a_renamed_output_of_a_shared_module_has_one_diagnostic_and_one_fix() {
 }
 
 #[test]
-fn missing_output_of_a_shared_module_is_printed_once_but_listed_per_unit_in_json() {
+fn check_reports_a_shared_modules_missing_output_once_in_text_but_per_stack_in_json() {
     // Both `app` units read `subnet`, which the module doesn't have.
     let example = units_with_one_module("subnet");
     let text = cli::run(example.root(), &["check"]).out;
@@ -268,7 +268,7 @@ fn repeated_reads_of_a_missing_output_share_one_diagnostic() {
 }
 
 #[test]
-fn removing_a_conditionally_read_output_is_reported_with_a_caveat() {
+fn finding_for_a_removed_output_says_that_it_assumes_a_conditional_reader_needs_it() {
     let example = workspace();
     // The next apply removes `old`, which `app` only reads if an unknown variable is true.
     let state = json!({ "version": 4, "lineage": "l", "outputs": { "old": {} }, "resources": [] });

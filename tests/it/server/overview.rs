@@ -1,5 +1,6 @@
-//! Tests for our LSP extensions, mostly on a copy of `tests/example`: the workspace status, the
-//! sidebar's tree of stacks, and the `gantrycd.explain` command.
+//! Tests for three of our LSP extensions, mostly on a copy of `tests/example`: the
+//! `gantrycd/status` notification with the workspace's totals, the `gantrycd/tree` request that
+//! fills the editor's sidebar, and the `gantrycd.explain` command that describes a resource.
 //!
 //! The example has eight stacks and two duplicates (objects that more than one stack manages). One
 //! is a bucket in both `live/legacy` and `live/account`. In a quoted snippet, `$0` marks the
@@ -62,7 +63,7 @@ fn find_node(editor: &mut TestEditor, node: Option<&Value>, label: &str) -> Valu
 // The status
 
 #[test]
-fn status_reports_the_number_of_stacks_and_findings() {
+fn status_notification_reports_the_number_of_stacks_and_findings() {
     let (example, mut editor) = start(status_capabilities());
     let mut status = editor.status();
     let state_times = ["live/web", "live/account", "emulators/bob"].map(|it| {
@@ -71,15 +72,17 @@ fn status_reports_the_number_of_stacks_and_findings() {
         let since = written.duration_since(std::time::UNIX_EPOCH).unwrap();
         since.as_secs()
     });
-    // `take` leaves null in the fields that the final comparison should skip.
+    // `oldestState` is the Unix time of the oldest state file. `take` leaves null in this and the
+    // other fields that the final comparison should skip.
     let oldest = status["oldestState"].take().as_u64().unwrap();
     // All state files were copied at nearly the same time, so any of them may be the oldest.
     assert!(
         state_times.iter().any(|it| it.abs_diff(oldest) <= 5),
         "{oldest}"
     );
+    // `tree` is an opaque value that changes whenever the sidebar needs to be reloaded.
     status["tree"].take();
-    // The gaps explain why only 45 of the 50 resources were compared.
+    // `gaps` lists the reasons why only 45 of the 50 resources were checked for duplicates.
     let gaps = status["coverage"]["gaps"].take();
     assert_eq!(
         gaps[0],
@@ -91,6 +94,7 @@ fn status_reports_the_number_of_stacks_and_findings() {
             "stacks": 8, "duplicates": 2, "oldestState": null, "unreadable": 0, "loading": false,
             "errors": 5, "warnings": 0, "tree": null,
             "coverage": { "compared": 45, "total": 50, "stacksWithoutState": 0, "gaps": null },
+            // No organization index is configured.
             "index": { "state": "off", "since": null, "answered_at": null },
         })
     );
@@ -98,14 +102,14 @@ fn status_reports_the_number_of_stacks_and_findings() {
 }
 
 #[test]
-fn status_is_only_sent_to_clients_that_ask_for_it() {
+fn status_notification_is_only_sent_to_clients_that_ask_for_it() {
     let (_example, mut editor) = start(json!({ "experimental": { "gantrycd": {} } }));
     assert_eq!(editor.status(), Value::Null);
     editor.finish();
 }
 
 #[test]
-fn edits_and_changed_files_update_the_status() {
+fn edits_and_changed_files_update_the_counts_in_the_status_notification() {
     let (example, mut editor) = start(status_capabilities());
     let before = editor.status();
     assert_eq!(before["errors"], 5);
@@ -130,7 +134,7 @@ fn edits_and_changed_files_update_the_status() {
 }
 
 #[test]
-fn breaking_change_is_shown_in_the_status_and_at_the_top_of_the_tree() {
+fn breaking_change_is_shown_in_the_status_notification_and_at_the_top_of_the_sidebar() {
     let (_example, mut editor) = start(status_capabilities());
     assert_eq!(editor.status()["errors"], 5);
     editor.open(LEGACY);
@@ -166,7 +170,7 @@ fn breaking_change_is_shown_in_the_status_and_at_the_top_of_the_tree() {
 }
 
 #[test]
-fn changing_an_unrelated_file_does_not_update_the_status() {
+fn changing_an_unrelated_file_sends_no_status_notification() {
     let (example, mut editor) = start(status_capabilities());
     assert_eq!(editor.status()["errors"], 5);
     editor.take_all();
@@ -179,10 +183,11 @@ fn changing_an_unrelated_file_does_not_update_the_status() {
 // The tree
 
 #[test]
-fn tree_returns_the_children_of_a_node_on_request() {
+fn sidebar_tree_request_returns_the_children_of_a_node() {
     let (example, mut editor) = start(json!({}));
     let top = request_tree(&mut editor, None);
     let labels: Vec<_> = top.iter().map(|it| it["label"].as_str().unwrap()).collect();
+    // "Compared" lists what could not be checked.
     assert_eq!(labels, ["Duplicates", "Stacks", "Compared"]);
     assert_eq!(top[0]["isOpen"], true);
 
@@ -209,9 +214,10 @@ fn tree_returns_the_children_of_a_node_on_request() {
 }
 
 #[test]
-fn tree_nodes_keep_their_id_after_an_edit() {
+fn sidebar_tree_nodes_keep_their_ids_after_an_edit() {
     let (_example, mut editor) = start(json!({}));
     let top = request_tree(&mut editor, None);
+    // `top[1]` is the "Stacks" node. Follow it to the duplicates of `live/legacy`.
     let stack = find_node(&mut editor, Some(&top[1]["id"]), "live/legacy");
     let duplicates = find_node(&mut editor, Some(&stack["id"]), "Duplicates");
     assert_eq!(request_tree(&mut editor, Some(&duplicates["id"])).len(), 1);
@@ -234,7 +240,7 @@ fn tree_nodes_keep_their_id_after_an_edit() {
 }
 
 #[test]
-fn several_workspace_folders_share_one_tree() {
+fn several_workspace_folders_share_one_sidebar_tree() {
     let example = Example::copy();
     let mut editor = TestEditor::builder(example.root())
         .folders(&["emulators", "live"])
@@ -242,6 +248,7 @@ fn several_workspace_folders_share_one_tree() {
     assert_eq!(editor.all_diagnostics().len(), FILES_WITH_DIAGNOSTICS);
     let top = request_tree(&mut editor, None);
     let kinds = Vec::from_iter(top.iter().map(|it| &it["kind"]));
+    // These are the nodes labeled "Duplicates", "Stacks" and "Compared".
     assert_eq!(kinds, ["duplicates", "stacks", "gaps"]);
     for stack in ["live/web", "emulators/bob"] {
         assert_eq!(
@@ -253,7 +260,7 @@ fn several_workspace_folders_share_one_tree() {
 }
 
 #[test]
-fn malformed_tree_node_id_is_refused() {
+fn sidebar_tree_request_with_a_malformed_node_id_is_refused() {
     let (_example, mut editor) = start(json!({}));
     for node in ["", "live/web", "{}", r#"{"root":"/","node":{"stack":1}}"#] {
         let response = editor.try_request("gantrycd/tree", json!({ "node": node }));
@@ -276,7 +283,7 @@ fn malformed_tree_node_id_is_refused() {
 // Explanations
 
 #[test]
-fn explain_accepts_a_position_or_an_address() {
+fn explain_command_accepts_a_cursor_position_or_a_resource_address() {
     let (example, mut editor) = start(json!({}));
     let by_position = json!([{
         "uri": uri(&example.path(LEGACY)),
@@ -300,7 +307,7 @@ fn explain_accepts_a_position_or_an_address() {
 }
 
 #[test]
-fn explain_returns_a_reason_if_there_is_no_resource() {
+fn explain_command_says_why_it_found_no_resource() {
     let (example, mut editor) = start(json!({}));
     let at = |file: &str, line: u32| {
         let position = json!({ "line": line, "character": 0 });
@@ -346,7 +353,7 @@ fn unknown_commands_and_invalid_arguments_are_refused() {
 }
 
 #[test]
-fn unfetched_stack_in_the_tree_offers_a_fetch_if_its_backend_is_complete() {
+fn sidebar_offers_to_fetch_missing_state_only_if_the_backend_block_is_complete() {
     // Each case has the arguments of the backend block, and the expected `refresh` field of the
     // tree node: the argument of the command that fetches state, or null if none is offered.
     let complete = "bucket = \"states\"\nkey = \"a\"";
@@ -366,6 +373,7 @@ fn unfetched_stack_in_the_tree_offers_a_fetch_if_its_backend_is_complete() {
             .capabilities(status_capabilities())
             .start();
         assert_eq!(editor.status()["stacks"], 1);
+        // The argument also names the workspace, whose path is only known now.
         if refresh.is_object() {
             refresh["uri"] = uri(example.root()).into();
         }

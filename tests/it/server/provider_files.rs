@@ -1,9 +1,6 @@
 //! Tests that a mistake in a provider file is reported, and disables that file's rules. A provider
-//! file is JSON in which users define identity rules for a Terraform provider of their own.
-//!
-//! In the fixture, `live/web` and `live/shop` declare a feature flag with the same name. The only
-//! rule, with `"role": "slot"` and `"effect": "adopts"`, makes that a `same-slot` conflict.
-//! Mistakes in the provider file itself are reported as `workspace-file`.
+//! file is JSON in which users tell gantrycd-ls how to compare the resources of a Terraform
+//! provider of their own.
 
 use gantrycd_support::test_editor::TestEditor;
 
@@ -21,13 +18,17 @@ fn list_codes<'a>(editor: &'a mut TestEditor, file: &str) -> Vec<&'a str> {
 }
 
 #[test]
-fn mistake_in_a_provider_file_is_reported_and_disables_its_rules() {
+fn mistake_in_the_rules_file_for_a_custom_provider_is_reported_and_disables_its_rules() {
+    // In this fixture, stacks `live/web` and `live/shop` declare a feature flag with the same name.
+    // The provider file has a single rule, with `"role": "slot"` and `"effect": "adopts"`. It says
+    // that each name can only exist once, so the two flags are reported as a `same-slot` conflict.
     let (workspace, _) = read_incident("private-provider.txt");
     let mut editor = TestEditor::start(workspace.root());
     assert_eq!(list_codes(&mut editor, STACK), ["same-slot"]);
     let valid = workspace.read(RULES);
-    // Each case has the file's text, then the code expected in it and the one expected in the
-    // stack. `takes` is not a valid effect.
+    // First change the rule to the invalid `"effect": "takes"`, and then restore it. Each case has
+    // the provider file's text, the code expected in that file, and the code expected in the stack.
+    // `workspace-file` is the code for a mistake in the provider file itself.
     for (text, in_rules, in_stack) in [
         (
             &valid.replace("adopts", "takes"),
@@ -40,7 +41,7 @@ fn mistake_in_a_provider_file_is_reported_and_disables_its_rules() {
         assert_eq!(list_codes(&mut editor, RULES), in_rules.as_slice());
         assert_eq!(list_codes(&mut editor, STACK), in_stack.as_slice());
     }
-    // A mistake is also reported before it is saved. `place` is not a valid role.
+    // A mistake, here the invalid `"role": "place"`, is also reported before it is saved.
     editor.open_with(RULES, &valid.replace("slot", "place"));
     assert_eq!(list_codes(&mut editor, RULES), ["workspace-file"]);
 }

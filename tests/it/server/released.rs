@@ -1,24 +1,28 @@
-//! Tests backward compatibility with the capabilities, commands and requests that released versions
-//! offered to editors, and with the commands and settings of their editor plugins.
+//! Tests backward compatibility with earlier releases: their language server's responses, their
+//! cached GitHub variables, and the commands and settings of their editor plugins.
 //!
-//! `tests/released` stores what each release wrote or responded with. `Release::that_changed` lists
-//! the releases that have their own version of the given paths there.
+//! `tests/released` stores what each release wrote to its cache (under `stored`), what its server
+//! responded (under `server`) and what its plugins offered (under `editors`). A file is only stored
+//! again when it changes, and `Release::that_changed` lists the releases that changed the given
+//! paths.
 
 use gantrycd_support::released::Release;
 use gantrycd_support::test_editor::TestEditor;
 use serde_json::{Value, json};
 
 #[test]
-fn every_released_command_and_request_still_returns_its_fields() {
+fn responses_still_have_every_json_field_that_earlier_releases_sent() {
     for release in Release::that_changed(&["stored", "server"]) {
         assert_responses_have_released_fields(release);
     }
 }
 
-/// Starts today's server on a workspace with the release's cached state, and checks that each
-/// response has all the fields that the release sent.
+/// Starts today's server on a workspace whose stacks `a` and `b` manage the same objects, with the
+/// state that the release cached for it. Checks that each response has all the fields that the
+/// release sent.
 fn assert_responses_have_released_fields(release: Release) {
     let workspace = release.mixed_workspace();
+    // Returns the path of a response that the release sent.
     let recorded = |name: &str| format!("server/{name}.json");
     let mut editor = TestEditor::builder(workspace.root())
         .capabilities(json!({ "experimental": { "gantrycd": { "status": true } } }))
@@ -56,7 +60,7 @@ fn assert_responses_have_released_fields(release: Release) {
 }
 
 #[test]
-fn github_variables_cached_by_a_release_appear_in_the_hover() {
+fn github_variables_cached_by_an_earlier_release_appear_in_the_hover() {
     const WORKFLOW: &str = ".github/workflows/apply.yml";
     for release in Release::that_changed(&["stored/github.json"]) {
         let workspace = release.mixed_workspace();

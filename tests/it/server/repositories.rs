@@ -1,10 +1,12 @@
-//! Tests for several repositories in one editor window, files outside the workspace folders, and
-//! paths that go through symbolic links.
+//! Tests for several repositories in one editor window, files outside the workspace folders, paths
+//! that go through symbolic links, and directories that must not be scanned or watched.
 //!
 //! `two_repositories` creates the Git repositories `platform` and `shop`. Stack `platform/events`
-//! manages an SNS topic named `events` (`TOPIC`), which `shop/orders` reads with a data source
-//! (`READER`). `add_stack` takes a directory, a state key and the contents of `main.tf`. In a
-//! snippet, `$0` marks the cursor, and a pair of them marks a range.
+//! contains `TOPIC`, which is `resource "aws_sns_topic" "events"` with `name = "events"` on line 2.
+//! Stack `shop/orders` contains `READER`, a data source that reads that topic.
+//!
+//! `add_stack` takes a directory, a state key and the contents of `main.tf`. In a snippet, `$0`
+//! marks the cursor, and a pair of them marks a range.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -21,7 +23,7 @@ const NO_PROBLEMS: [&str; 0] = [];
 const BREAKING_CHANGE: &str = "warning breaks-reader: The next apply destroys a topic that stack \
                     `shop/orders` reads";
 /// The same warning as `TestEditor::problems` formats it: `LINE SEVERITY CODE`.
-const BROKEN_READER: &str = "2 warning breaks-reader";
+const BREAKING_CHANGE_SUMMARY: &str = "2 warning breaks-reader";
 const DUPLICATE: &str = "1 error duplicate-identity";
 const TOPIC_FILE: &str = "platform/events/main.tf";
 
@@ -48,7 +50,7 @@ fn rename_topic(editor: &mut TestEditor, file: &str) {
 }
 
 #[test]
-fn edit_in_any_checkout_warns_that_it_breaks_another_repository() {
+fn edit_that_breaks_another_repository_is_reported_in_any_clone_or_worktree() {
     // `fix` is a worktree of `platform`, and `platform-clone` is a clone of it.
     let parent = with_second_checkouts();
     let mut editor = start(&parent, &["fix", "platform", "platform-clone", "shop"]);
@@ -63,14 +65,14 @@ fn edit_in_any_checkout_warns_that_it_breaks_another_repository() {
         editor.close(&file);
     }
     rename_topic(&mut editor, TOPIC_FILE);
-    assert_eq!(editor.problems(TOPIC_FILE), [BROKEN_READER]);
+    assert_eq!(editor.problems(TOPIC_FILE), [BREAKING_CHANGE_SUMMARY]);
     // Once `shop` is removed from the window, no known stack reads the topic.
     editor.change_folders(&[], &["shop"]);
     assert_eq!(list_problems(&mut editor), NO_PROBLEMS);
 }
 
 #[test]
-fn breaking_edit_is_reported_when_the_parent_of_the_repositories_is_opened() {
+fn edit_that_breaks_another_repository_is_reported_if_their_parent_directory_is_opened() {
     let parent = with_second_checkouts();
     let mut editor = TestEditor::start(parent.root());
     rename_topic(&mut editor, TOPIC_FILE);
@@ -83,7 +85,7 @@ fn breaking_edit_is_reported_when_the_parent_of_the_repositories_is_opened() {
 #[test]
 fn opening_a_second_repository_does_not_repeat_the_findings_of_the_first() {
     let parent = two_repositories();
-    // Add two stacks to `shop` that are duplicates of each other.
+    // Add two stacks to `shop` that both manage a topic named `own`, so each reports a duplicate.
     for name in ["a", "b"] {
         add_stack(
             &parent,
@@ -136,8 +138,9 @@ fn code_lens_and_references_find_a_consumer_in_another_repository() {
 #[test]
 fn stack_cannot_read_files_outside_its_own_repository() {
     let parent = two_repositories();
-    // `../name` is inside `shop`, so it is read. Both stacks then declare a topic named `events`,
-    // and each reports the duplicate. `../../name` is outside, so the name stays unknown.
+    // `shop/orders` declares a topic with `name = file(path)`, and that file contains `events`.
+    // `../name` is inside `shop`, so it is read, and both this stack and `platform/events` report a
+    // duplicate. `../../name` is outside, so the name stays unknown and nothing is reported.
     for (path, count) in [("../name", 2), ("../../name", 0)] {
         parent.write(&format!("shop/orders/{path}"), "events");
         parent.write(
@@ -186,7 +189,7 @@ fn file_opened_directly_and_through_a_symlink_has_findings_under_both_paths() {
         editor.open(other);
         rename_topic(&mut editor, edited);
         for file in [edited, other] {
-            assert_eq!(editor.problems(file), [BROKEN_READER]);
+            assert_eq!(editor.problems(file), [BREAKING_CHANGE_SUMMARY]);
         }
         assert!(editor.hover_at(edited, IN_HEADER).is_some());
         editor.close(edited);
@@ -194,14 +197,14 @@ fn file_opened_directly_and_through_a_symlink_has_findings_under_both_paths() {
             assert_eq!(editor.problems(file), NO_PROBLEMS);
         }
         editor.edit_at(other, r#"name = "$0events$0""#, "sales");
-        assert_eq!(editor.problems(other), [BROKEN_READER]);
+        assert_eq!(editor.problems(other), [BREAKING_CHANGE_SUMMARY]);
     }
 }
 
 #[test]
 fn breaking_edit_to_a_symlink_target_is_reported_in_that_file() {
-    // The topic's name comes from a symlinked file, whose target is either in a plain directory or
-    // in the stack that reads the topic.
+    // The topic has `name = local.name`, and that local is defined in `names.tf`, which is a
+    // symlink. Its target is either in a plain directory or in the stack that reads the topic.
     for directory in ["shared", "reader"] {
         let (parent, file) = (two_repositories(), format!("platform/{directory}/names.tf"));
         add_stack(&parent, "platform/reader", "reader", READER);
@@ -237,7 +240,7 @@ fn opening_a_file_in_the_home_directory_does_not_scan_its_subdirectories() {
     let home = two_repositories();
     // Scanning subdirectories would report this stack and `platform/events` as duplicates.
     add_stack(&home, "Downloads/old", "old", TOPIC);
-    // The malformed realm in this file must be the only finding.
+    // This file has the topic with a malformed realm tag added, which must be the only finding.
     home.write(
         "scratch.tf",
         TOPIC.replace(
@@ -245,6 +248,7 @@ fn opening_a_file_in_the_home_directory_does_not_scan_its_subdirectories() {
             "tags = { \"gantrycd:resource-identity-realm\" = \"a b\" }\n  name =",
         ),
     );
+    // The editor has either no workspace folder, or the home directory itself.
     for folders in [&[][..], &["."]] {
         let mut editor = TestEditor::builder(home.root())
             .env("HOME", home.root())

@@ -1,8 +1,9 @@
-//! Tests for the `unknown-scope` note and its quick fixes. The note appears when two stacks declare
-//! a resource with the same name, but it's unknown whether they deploy to the same *scope*, such as
-//! an AWS account. The "Declare …" fixes settle that by setting `scopes` in `gantrycd.hcl`.
+//! Tests what is reported when two stacks give a cloud object the same name. That is only a
+//! duplicate if they deploy to the same *scope*, such as an AWS account. While the scope is
+//! unknown, the finding is an `unknown-scope` note, whose "Declare …" quick fixes set `scopes` in
+//! `gantrycd.hcl`. The last test covers the hint that there is no other stack to compare with.
 //!
-//! A problem is written as `LINE SEVERITY CODE`, and `$0` marks the cursor in a snippet.
+//! `editor.problems` returns `LINE SEVERITY CODE`, and `$0` marks the cursor in a snippet.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
@@ -13,7 +14,7 @@ use serde_json::json;
 use crate::cli;
 
 #[test]
-fn declaring_a_shared_account_creates_gantrycd_hcl_and_reveals_the_duplicate() {
+fn quick_fix_that_puts_two_stacks_in_one_account_creates_gantrycd_hcl_and_reveals_a_duplicate() {
     let workspace = Example::empty();
     for name in ["a", "b"] {
         let text = formatdoc! {r#"
@@ -83,7 +84,8 @@ fn type_block(workspace: &Example, block: &str) -> (TestEditor, String) {
 }
 
 #[test]
-fn declaring_the_account_resolves_the_note_for_stacks_without_a_backend() {
+fn quick_fix_that_declares_the_account_resolves_unknown_scope_for_stacks_without_a_backend() {
+    // Each case has part of a fix's title, and whether applying that fix proves the duplicate.
     for (title, is_duplicate) in [
         ("the same account as", true),
         ("a different account from", false),
@@ -100,6 +102,7 @@ fn declaring_the_account_resolves_the_note_for_stacks_without_a_backend() {
         let fix = actions
             .iter()
             .find(|it| it["title"] == format!("Declare that stack `b` uses {title} stack `a`"));
+        // The fix's second change contains the text of the new `gantrycd.hcl`.
         let edit = &fix.unwrap()["edit"]["documentChanges"][1]["edits"][0];
         workspace.write("gantrycd.hcl", edit["newText"].as_str().unwrap());
         let after = editor.all_problems().concat();
@@ -109,7 +112,7 @@ fn declaring_the_account_resolves_the_note_for_stacks_without_a_backend() {
 }
 
 #[test]
-fn same_name_in_another_stack_is_noted_unless_the_objects_must_differ() {
+fn same_cloud_name_in_two_stacks_gets_a_note_unless_they_cannot_be_the_same_object() {
     let block = |kind: &str, arguments: &str| {
         formatdoc! {r#"
             resource "aws_{kind}" "x" {{
@@ -163,11 +166,12 @@ fn same_name_in_another_stack_is_noted_unless_the_objects_must_differ() {
 }
 
 #[test]
-fn note_names_the_unknown_value_that_prevents_proving_a_duplicate() {
+fn note_about_a_possible_duplicate_says_which_information_is_missing() {
     let account = "provider \"aws\" { allowed_account_ids = [\"111122223333\"] }\n";
     let google = "provider \"google\" { region = \"europe-west1\" }\n";
-    // Both stacks use the same provider and resource. `uncertainty` is part of the expected note. A
-    // "Declare …" fix is only offered if an unknown account is what prevents the proof.
+    // Each case has the provider, resource type and arguments that both stacks use. Then come part
+    // of the expected note, and whether a "Declare …" fix is offered, which requires an unknown
+    // account.
     for (provider, kind, arguments, uncertainty, offers_declaration) in [
         (
             "provider \"aws\" { profile = \"p\" }\n",
@@ -228,7 +232,7 @@ fn note_names_the_unknown_value_that_prevents_proving_a_duplicate() {
 }
 
 #[test]
-fn note_names_the_stack_whose_copy_has_the_fewest_unknown_values() {
+fn note_about_a_possible_duplicate_names_the_other_stack_with_the_fewest_unknown_values() {
     let workspace = Example::empty();
     workspace.write(
         "a/main.tf",
@@ -269,6 +273,7 @@ fn iam_users_with_the_same_name_conflict_even_if_their_paths_differ() {
     );
     workspace.write("a/main.tf", format!("{user}{PROVIDER}"));
     workspace.write("b/main.tf", PROVIDER);
+    // Stack `b` declares the same user, but with `path = "/b/"` added.
     let (_, error) = type_block(&workspace, &user.replace('}', "  path = \"/b/\"\n}"));
     assert!(
         error.contains("there can be only one user with this name per account"),
@@ -277,7 +282,7 @@ fn iam_users_with_the_same_name_conflict_even_if_their_paths_differ() {
 }
 
 #[test]
-fn a_globally_unique_name_conflicts_in_any_scope() {
+fn globally_unique_cloud_name_conflicts_regardless_of_the_account() {
     const UNIQUE: &str = "must be globally unique";
     // A storage account's name is unique across Azure, but a role's only within its AWS account.
     // The message must contain `wanted` and must not contain `unwanted`.
@@ -316,7 +321,8 @@ fn a_globally_unique_name_conflicts_in_any_scope() {
 
 #[test]
 fn hover_and_check_point_out_when_only_one_directory_is_checked() {
-    // The hint only appears for a single stack outside a Git repository.
+    // The hint only appears for a single stack outside a Git repository. Each case has the files,
+    // whether they are in a repository, and whether the hint is expected.
     for (files, is_repository, expects_hint) in [
         (&["main.tf"][..], false, true),
         (&["main.tf"], true, false),

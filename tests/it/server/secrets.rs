@@ -109,8 +109,9 @@ fn generate_arguments(random: &mut Random, extra_sources: &[&str]) -> String {
     lines.concat()
 }
 
-/// Extends [`FILES`] with a Terragrunt unit and a root module that use the secret in many ways. The
-/// locals from `yaml` to `switches` aren't secret, and contain the word `visible`.
+/// Extends [`FILES`] with a Terragrunt unit and a root module, whose locals `v0`, `v1` and so on
+/// use the secret in many ways. The root module also has twelve buckets named after the secret, and
+/// five control locals (`yaml` to `switches`) that aren't secret and contain the word `visible`.
 fn generate_files(random: &mut Random) -> String {
     let in_module = generate_arguments(
         random,
@@ -172,7 +173,8 @@ fn collect_responses(files: &str) -> Vec<String> {
         responses.push(editor.request("textDocument/diagnostic", params));
         responses.extend(editor.code_actions(file, WHOLE_FILE, None));
     }
-    // Each source has four locals, so `4 * number + 1` is the one that transforms it once.
+    // Explain all twelve buckets, and one local for each of the first twelve sources. A source has
+    // four locals, so `4 * number + 1` is the one that transforms it once.
     for number in 0..12 {
         responses.push(explain(
             &mut editor,

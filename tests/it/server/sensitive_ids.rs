@@ -64,12 +64,13 @@ fn read_tree(editor: &mut TestEditor, node: &Value) -> String {
 
 #[test]
 fn arn_that_contains_a_sensitive_value_is_hidden_in_every_response() {
-    // `policy` is the control case: it isn't part of the ARN, so nothing is hidden.
+    // Each case has the sensitive attribute, and whether the ARN is shown. `policy` is the control
+    // case: it isn't part of the ARN, so nothing is hidden.
     for (sensitive_attribute, is_shown) in [("name", false), ("policy", true)] {
         let workspace = Example::empty();
         workspace.write("gantrycd.hcl", "");
         // Only `a` ever marks the name as sensitive, but that must also hide the ARN in `b`, which
-        // has the same name, and in `c`, whose name contains it.
+        // has the same name, and in `c`, whose name is the secret followed by `-dlq`.
         add_stack(&workspace, "a", SECRET, sensitive_attribute);
         add_stack(&workspace, "b", SECRET, "policy");
         add_stack(&workspace, "c", &format!("{SECRET}-dlq"), "policy");
@@ -109,7 +110,7 @@ fn arn_that_contains_a_sensitive_value_is_hidden_in_every_response() {
 }
 
 #[test]
-fn sensitive_id_does_not_prevent_check_from_using_its_cache() {
+fn check_still_uses_its_cache_if_an_arn_contains_a_sensitive_value() {
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
     add_stack(&workspace, "a", SECRET, "name");

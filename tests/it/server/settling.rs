@@ -1,8 +1,10 @@
-//! Tests the two mechanisms that the other language server tests rely on.
+//! Tests the language server's timing (its debounce delays and its progress report at startup), and
+//! the test harness that makes timing predictable.
 //!
-//! Before the test editor returns a result, it *settles*: it sends `gantrycd/settle`, which the
-//! server answers once it is idle. The server's clock is also frozen, and only moves when a test
-//! calls `advance`. Debounce delays are skipped, unless a test enables them with `Hold::Pauses`.
+//! Before the test editor returns a result, it sends the test-only request `gantrycd/settle`, which
+//! the server answers once it is idle. The server's clock is also frozen, and only moves when a
+//! test calls `advance`. Debounce delays are skipped, unless a test enables them with
+//! `Hold::Pauses`.
 
 use std::time::Duration;
 
@@ -14,8 +16,8 @@ use serde_json::json;
 /// The error on line 1 when both topics have the same name.
 const DUPLICATE: &str = "1 error duplicate-identity";
 
-/// Creates stack `a` with a topic named `orders`, and stack `b` with one named `events`. Giving
-/// them the same name makes them duplicates.
+/// Creates stack `b` with [`TOPIC`], an SNS topic with `name = "events"`, and stack `a` with the
+/// same block but `name = "orders"`. Giving them the same name makes them duplicates.
 fn two_topics() -> Example {
     let workspace = Example::empty();
     add_stack(
@@ -29,10 +31,11 @@ fn two_topics() -> Example {
 }
 
 #[test]
-fn test_editor_always_sees_the_result_of_the_last_edit_or_write() {
+fn test_harness_waits_until_the_server_has_analyzed_the_last_edit_or_file_write() {
     let workspace = two_topics();
     let mut editor = TestEditor::start(workspace.root());
-    // Repeat the changes, so that a race would be likely to show up.
+    // Rename the topics in turn, `a` in the editor and `b` on disk, so that the duplicate comes and
+    // goes. Repeat this, so that a race would be likely to show up.
     for _ in 0..25 {
         editor.replace("a/main.tf", "orders", "events");
         assert_eq!(editor.problems("b/main.tf"), [DUPLICATE]);
@@ -46,7 +49,7 @@ fn test_editor_always_sees_the_result_of_the_last_edit_or_write() {
 }
 
 #[test]
-fn stacks_are_compared_150_milliseconds_after_the_last_edit() {
+fn cross_stack_checks_run_150_milliseconds_after_the_last_edit() {
     let workspace = two_topics();
     let mut editor = TestEditor::start(workspace.root());
     editor.hold(Hold::Pauses);
@@ -58,12 +61,12 @@ fn stacks_are_compared_150_milliseconds_after_the_last_edit() {
 }
 
 #[test]
-fn stacks_are_compared_after_a_second_of_edits_without_a_pause() {
+fn cross_stack_checks_run_after_one_second_even_if_typing_never_pauses() {
     let workspace = two_topics();
     let mut editor = TestEditor::start(workspace.root());
     editor.hold(Hold::Pauses);
     editor.replace("a/main.tf", "orders", "events");
-    // An edit every 100 ms never leaves the 150 ms pause that would start a comparison.
+    // Insert a comment every 100 ms, which never leaves the 150 ms pause that starts the checks.
     for _ in 0..10 {
         assert!(editor.problems("b/main.tf").is_empty());
         editor.replace("a/main.tf", "}", "/* note */ }");
@@ -75,6 +78,7 @@ fn stacks_are_compared_after_a_second_of_edits_without_a_pause() {
 #[test]
 fn progress_is_shown_once_startup_has_taken_300_milliseconds() {
     let workspace = two_topics();
+    // Each case has the duration of startup, and the kinds of `$/progress` notifications expected.
     for (milliseconds, expected) in [(299, &[][..]), (300, &["begin", "report", "end"])] {
         // Pause the first analysis, so that startup takes exactly this long.
         let mut editor = TestEditor::builder(workspace.root())
@@ -91,7 +95,7 @@ fn progress_is_shown_once_startup_has_taken_300_milliseconds() {
 }
 
 #[test]
-fn settle_request_is_unavailable_outside_of_tests() {
+fn test_only_settle_request_is_refused_by_a_normally_started_server() {
     let workspace = two_topics();
     // With the real clock, the server runs as it does for users.
     let mut editor = TestEditor::builder(workspace.root()).real_clock().start();

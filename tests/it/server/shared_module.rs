@@ -56,7 +56,7 @@ fn show_draft(editor: &mut TestEditor) {
 }
 
 #[test]
-fn draft_finding_is_replaced_once_all_stacks_are_planned() {
+fn preliminary_finding_in_a_module_is_replaced_once_all_calling_stacks_are_analyzed() {
     let example = workspace();
     let mut editor = TestEditor::start(example.root());
     show_draft(&mut editor);
@@ -69,7 +69,7 @@ fn draft_finding_is_replaced_once_all_stacks_are_planned() {
 }
 
 #[test]
-fn an_undo_during_the_analysis_removes_the_draft() {
+fn undoing_a_module_edit_during_the_analysis_removes_its_preliminary_finding() {
     let example = workspace();
     let mut editor = TestEditor::start(example.root());
     show_draft(&mut editor);
@@ -83,7 +83,7 @@ fn an_undo_during_the_analysis_removes_the_draft() {
 }
 
 #[test]
-fn client_that_pulled_draft_diagnostics_is_asked_to_pull_again() {
+fn client_that_pulled_preliminary_diagnostics_is_asked_to_pull_again_after_the_full_analysis() {
     let example = workspace();
     let mut editor = TestEditor::builder(example.root())
         .pull_diagnostics()

@@ -25,8 +25,9 @@ const QUEUES: &str = indoc! {r#"
     }
 "#};
 
-/// Opens stack `a`, which has two queues and a topic named `even`. Stack `b` has a topic named
-/// `events`. The server's debounce delays only pass when the test calls [`wait`].
+/// Opens stack `a`, which has [`QUEUES`] and an SNS topic with `name = "even"`. Stack `b` has the
+/// same topic with `name = "events"`. The server's debounce delays only pass when the test calls
+/// [`wait`].
 fn start() -> (Example, TestEditor) {
     let workspace = Example::empty();
     add_stack(
@@ -116,7 +117,8 @@ fn half_typed_name_is_not_reported_as_a_duplicate_in_another_file() {
 }
 
 #[test]
-fn pasting_or_saving_shows_delayed_findings_at_once() {
+fn pasting_or_saving_immediately_shows_findings_that_were_held_back_during_typing() {
+    // Either paste a new name into the second queue, or save the file.
     let steps: [fn(&mut TestEditor); 2] = [
         |editor| editor.replace(EDITED_FILE, "= \"second", "= \"pasted"),
         |editor| editor.save(EDITED_FILE),
@@ -143,7 +145,7 @@ fn syntax_error_is_reported_without_delay() {
 }
 
 #[test]
-fn client_with_pull_diagnostics_shows_new_findings_when_the_delay_ends() {
+fn client_that_pulls_diagnostics_sees_new_findings_500_ms_after_the_last_keystroke() {
     let (workspace, _) = start();
     let mut editor = TestEditor::builder(workspace.root())
         .pull_diagnostics()

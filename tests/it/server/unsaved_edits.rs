@@ -1,9 +1,10 @@
-//! Tests that when the "Finish the move" fix edits a file that the user isn't looking at, that file
-//! is either saved or brought to the user's attention. The fix completes the move of a resource
-//! between stacks, by adding an `import` block to `NEW` and a `removed` block to `OLD`.
+//! Tests that the user doesn't save only half of a quick fix that edits two files.
 //!
-//! Saving only `NEW` would be dangerous, because applying the old stack would then destroy the
-//! resource. Like Neovim, an editor may edit `OLD` in a hidden buffer without telling the server.
+//! The "Finish the move" fix completes the move of a resource between stacks, by adding an `import`
+//! block to `NEW` and a `removed` block to `OLD`. Saving only `NEW` would be dangerous, because
+//! applying the old stack would then destroy the resource. The server therefore asks the client to
+//! save `OLD` too, or warns the user if the client can't. The last test covers another safeguard of
+//! this fix, the warning about stale state in its title.
 
 use std::time::Duration;
 
@@ -42,7 +43,8 @@ fn find_move_fix(editor: &mut TestEditor) -> Value {
     actions.find(is_fix).unwrap()
 }
 
-/// Applies the fix to the new stack, and leaves the other file closed.
+/// Applies the fix to [`NEW`], and leaves [`OLD`] closed. This is what the server sees when an
+/// editor such as Neovim edits `OLD` in a hidden buffer.
 fn apply_fix_to_new_stack(editor: &mut TestEditor) {
     let fix = find_move_fix(editor);
     apply_to_file(editor, &fix, NEW);
@@ -69,7 +71,7 @@ fn start_saving_client(workspace: &Example) -> TestEditor {
 }
 
 #[test]
-fn warning_about_the_unsaved_file_is_repeated_when_the_other_one_is_saved() {
+fn saving_only_one_file_of_a_two_file_fix_repeats_the_warning_to_save_the_other() {
     let workspace = workspace_with_moved_table();
     let mut editor = TestEditor::start(workspace.root());
     apply_fix_to_new_stack(&mut editor);
@@ -79,7 +81,7 @@ fn warning_about_the_unsaved_file_is_repeated_when_the_other_one_is_saved() {
 }
 
 #[test]
-fn unsaved_file_warning_waits_until_the_fix_has_reached_both_open_files() {
+fn warning_to_save_is_not_shown_until_a_two_file_fix_has_edited_both_open_files() {
     let workspace = workspace_with_moved_table();
     let mut editor = TestEditor::start(workspace.root());
     editor.open(OLD);
@@ -91,7 +93,7 @@ fn unsaved_file_warning_waits_until_the_fix_has_reached_both_open_files() {
 }
 
 #[test]
-fn saving_one_file_of_a_fix_asks_the_client_to_save_the_other() {
+fn saving_one_file_of_a_two_file_fix_asks_the_client_to_save_the_other() {
     let workspace = workspace_with_moved_table();
     let mut editor = start_saving_client(&workspace);
     apply_fix_to_new_stack(&mut editor);
@@ -110,7 +112,7 @@ fn files_to_save(editor: &mut TestEditor, file: &str) -> Value {
 }
 
 #[test]
-fn file_with_the_removed_block_is_saved_before_the_one_with_the_import() {
+fn fix_that_moves_a_resource_has_its_removed_block_saved_before_its_import_block() {
     let workspace = workspace_with_moved_table();
     let mut editor = start_saving_client(&workspace);
     editor.open(OLD);
@@ -134,7 +136,7 @@ fn file_with_the_removed_block_is_saved_before_the_one_with_the_import() {
 }
 
 #[test]
-fn redoing_the_fix_lists_the_other_file_for_saving_again() {
+fn second_file_of_a_two_file_fix_needs_saving_again_after_undo_and_redo() {
     let workspace = workspace_with_moved_table();
     let mut editor = start_saving_client(&workspace);
     apply_fix_to_new_stack(&mut editor);
@@ -150,7 +152,7 @@ fn redoing_the_fix_lists_the_other_file_for_saving_again() {
 }
 
 #[test]
-fn other_file_is_not_saved_after_the_fix_is_undone() {
+fn undoing_a_two_file_fix_in_one_file_keeps_the_other_from_being_saved_automatically() {
     let workspace = workspace_with_moved_table();
     let mut editor = start_saving_client(&workspace);
     apply_fix_to_new_stack(&mut editor);
@@ -163,7 +165,7 @@ fn other_file_is_not_saved_after_the_fix_is_undone() {
 }
 
 #[test]
-fn fix_title_warns_if_the_cached_state_is_stale() {
+fn title_of_the_fix_that_moves_a_resource_warns_if_the_cached_state_is_stale() {
     let workspace = workspace_with_moved_table();
     // Replace the local state file with cached state, since only that can become stale.
     let state = "split/old/terraform.tfstate";
@@ -173,7 +175,8 @@ fn fix_title_warns_if_the_cached_state_is_stale() {
     gantrycd_support::tools::run(import.args(["import-state", "split/old", state]));
     workspace.remove(state);
     let title = "Finish the move of 1 resource from stack `split/old` to stack `split/new`";
-    // The state was cached just now, so it is only too old if the limit is 0 days.
+    // Each case has the maximum age of cached state, and the warning appended to the title. The
+    // state was cached just now, so it is only too old if the limit is 0 days.
     for (days, warning) in [
         (7, ""),
         (

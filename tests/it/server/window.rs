@@ -1,10 +1,14 @@
-//! Tests that a single analysis covers all repositories in an editor window, and that activity in
-//! one repository causes no unnecessary work in the others.
+//! Tests for an editor window with several repositories: a single analysis covers them all, and it
+//! does no unnecessary work. The last three tests cover how the server notices new commits and
+//! modules, and how it tells the user that state is missing.
 //!
 //! `two_repositories` creates the Git repositories `platform` and `shop`, without state. Stack
-//! `platform/events` manages an SNS topic named `events` (`TOPIC`), which `shop/orders` reads with
-//! a data source (`READER`). Each stack has its S3 backend and its provider in `setup.tf`. In a
-//! snippet, `$0` marks the cursor. To *plan* a stack is to predict its next apply.
+//! `platform/events` contains `TOPIC`, which is `resource "aws_sns_topic" "events"` with `name =
+//! "events"`. Stack `shop/orders` contains `READER`, a data source that reads that topic. Each
+//! stack has its S3 backend and its provider in `setup.tf`.
+//!
+//! `add_stack` takes a directory, a state key and the contents of `main.tf`. In a snippet, `$0`
+//! marks the cursor. The server *plans* a stack each time it analyzes it to predict its next apply.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -60,8 +64,9 @@ fn list_titles(editor: &mut TestEditor, file: &str, snippet: &str) -> String {
 }
 
 #[test]
-fn one_diagnostic_names_the_affected_stacks_of_both_repositories() {
+fn deletion_that_breaks_stacks_in_two_repositories_names_both_in_one_diagnostic() {
     let parent = two_repositories();
+    // Add a second topic named `audit`, and a stack in the same repository that reads it.
     let audit = TOPIC.replace("events", "audit");
     parent.write(TOPIC_FILE, format!("{TOPIC}{audit}"));
     add_stack(
@@ -93,7 +98,7 @@ fn one_diagnostic_names_the_affected_stacks_of_both_repositories() {
 }
 
 #[test]
-fn hover_commands_and_tree_include_the_other_repository() {
+fn dependency_between_two_open_repositories_appears_in_the_hover_and_other_views() {
     let parent = two_repositories();
     apply(&parent, "platform/events", &["aws_sns_topic.events"]);
     apply(&parent, "shop/orders", &["data.aws_sns_topic.events"]);
@@ -168,6 +173,7 @@ fn renaming_an_output_updates_its_reader_in_another_repository() {
 #[test]
 fn fixes_for_a_deleted_block_are_offered_anywhere_on_the_line_of_its_finding() {
     let parent = two_repositories();
+    // Add a second topic named `audit` below the first.
     let audit = TOPIC.replace("events", "audit");
     parent.write(TOPIC_FILE, format!("{TOPIC}{audit}"));
     git::commit_all(&parent.path("platform"));
@@ -187,9 +193,10 @@ fn fixes_for_a_deleted_block_are_offered_anywhere_on_the_line_of_its_finding() {
 }
 
 #[test]
-fn consumer_in_another_repository_is_found_if_accounts_only_have_a_label() {
+fn consumer_in_another_repository_is_found_if_both_identify_the_account_by_name_instead_of_id() {
     let parent = two_repositories();
-    // In both repositories, comment out the account ID and label the account `prod` instead.
+    // In both repositories, turn the provider's `allowed_account_ids` line into a comment, so that
+    // the account ID is unknown. Call the account `prod` in `gantrycd.hcl` instead.
     for (repository, stack) in [("platform", "events"), ("shop", "orders")] {
         let setup = format!("{repository}/{stack}/setup.tf");
         parent.write(
@@ -203,13 +210,14 @@ fn consumer_in_another_repository_is_found_if_accounts_only_have_a_label() {
         git::commit_all(&parent.path(repository));
     }
     let mut editor = open_both(&parent);
+    // Delete the topic.
     editor.open_with(TOPIC_FILE, "\n");
     let shown = editor.all_problems().concat();
     assert!(shown.contains("warning breaks-reader"), "{shown}");
 }
 
 #[test]
-fn saving_runs_git_only_the_first_time_and_only_in_that_repository() {
+fn only_the_first_save_of_a_file_runs_git_and_only_in_the_files_own_repository() {
     let parent = two_repositories();
     // Put a wrapper around Git on the `PATH` that logs each call and its working directory.
     let path = std::env::var("PATH").unwrap();
@@ -245,7 +253,7 @@ fn saving_runs_git_only_the_first_time_and_only_in_that_repository() {
 }
 
 #[test]
-fn startup_plans_each_stack_only_once() {
+fn startup_with_two_repositories_analyzes_each_stack_only_once() {
     let parent = two_repositories();
     build_with_log(&parent).start().finish();
     assert_eq!(count_plans(&parent), 2);
@@ -271,12 +279,13 @@ fn count_plans(parent: &Example) -> u32 {
 }
 
 #[test]
-fn keystrokes_are_checked_without_waiting_for_the_comparison_of_stacks() {
+fn diagnostics_update_on_each_keystroke_without_waiting_for_the_cross_stack_checks() {
     // The server sends this at startup and after comparing the stacks in its background job.
     const REFRESH: &str = "workspace/codeLens/refresh";
-    // Startup plans both stacks, each of the 11 versions of the text plans one, and the comparison
-    // with the base revision plans three. If Git delivers the base after the first edit, the edited
-    // stack is planned once more. A second comparison would add two plans.
+    // Each case says whether the base revision arrives from Git before the first edit, and how many
+    // plans are expected. Startup needs 2, the 11 versions of the text need one each, and the
+    // comparison with the base needs 3, which makes 16. If the base arrives late, the edited stack
+    // is planned once more. A second comparison would add 2.
     for (is_git_first, plans) in [(true, 16), (false, 17)] {
         let parent = two_repositories();
         let mut editor = build_with_log(&parent)
@@ -285,8 +294,9 @@ fn keystrokes_are_checked_without_waiting_for_the_comparison_of_stacks() {
             .hold(Hold::Job)
             .start();
         assert_eq!(editor.take(REFRESH).len(), 1);
-        // Renaming the topic breaks its consumer, which only the comparison can find. The malformed
-        // realm can be found without it.
+        // Rename the topic to `other`, and add a malformed realm tag on line 3. Only the comparison
+        // of stacks can find that the rename breaks the consumer, but the realm is checked without
+        // it.
         let tags = "  tags = { \"gantrycd:resource-identity-realm\" = \"a b\" }\n}";
         let text = TOPIC.replace("events", "other").replace('}', tags);
         if is_git_first {
@@ -364,7 +374,7 @@ fn newly_installed_module_is_noticed_by_the_servers_own_watcher() {
 }
 
 #[test]
-fn client_without_our_plugin_is_shown_a_notice_instead_of_the_fetch_prompt() {
+fn editor_without_our_plugin_is_told_how_to_fetch_state_instead_of_being_prompted() {
     let parent = two_repositories();
     // The first client can't show buttons, and in plain Neovim a prompt would swallow keystrokes.
     for (name, capabilities) in [

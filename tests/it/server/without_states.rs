@@ -1,8 +1,8 @@
-//! Tests for hovers and newly typed duplicates in a fresh clone, where there is no state and no
-//! account is known.
+//! Tests for hovers and newly typed duplicates in a fresh clone, where there is no state and the
+//! account is usually unknown.
 //!
-//! Without the account, equal names in two stacks don't prove a duplicate, so they only get the
-//! `unknown-scope` note. A test that says "is noted" expects that note.
+//! Without the account, equal names in two stacks are only a *possible* duplicate, which is
+//! reported as an `unknown-scope` note.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::git;
@@ -54,7 +54,7 @@ fn fresh_clone() -> Example {
 }
 
 #[test]
-fn hover_explains_what_is_missing_from_an_incomplete_id() {
+fn hover_explains_why_a_resources_cloud_id_cannot_be_fully_predicted() {
     let clone = fresh_clone();
     let mut editor = TestEditor::start(clone.root());
     let variables = indoc! {r#"
@@ -194,7 +194,7 @@ fn hover_explains_what_is_missing_from_an_incomplete_id() {
 }
 
 #[test]
-fn copied_resource_is_noted_and_becomes_a_duplicate_once_the_account_is_declared() {
+fn resource_copied_to_another_stack_is_only_a_possible_duplicate_until_the_account_is_declared() {
     let clone = fresh_clone();
     let edits = json!({ "documentChanges": true, "resourceOperations": ["create"] });
     let capabilities = json!({ "workspace": { "workspaceEdit": edits } });
@@ -229,11 +229,12 @@ fn copied_resource_is_noted_and_becomes_a_duplicate_once_the_account_is_declared
 }
 
 #[test]
-fn unrelated_edit_to_a_block_leaves_the_notes_unchanged() {
+fn editing_an_unrelated_argument_leaves_the_notes_about_a_possible_duplicate_unchanged() {
     let clone = fresh_clone();
     clone.write("live/b/main.tf", QUEUE);
     git::commit_all(clone.root());
     let mut editor = TestEditor::start(clone.root());
+    // Both copies of the queue are committed. Add `delay_seconds` to one of them.
     let before = editor.all_problems();
     editor.open_with(
         "live/b/main.tf",
@@ -244,7 +245,7 @@ fn unrelated_edit_to_a_block_leaves_the_notes_unchanged() {
 }
 
 #[test]
-fn resource_copied_into_a_shared_module_is_noted_only_against_the_original() {
+fn resource_copied_into_a_module_is_compared_with_the_original_but_not_between_the_callers() {
     let clone = fresh_clone();
     clone.write("shared/main.tf", "");
     for name in ["dev", "prod"] {
@@ -261,17 +262,20 @@ fn resource_copied_into_a_shared_module_is_noted_only_against_the_original() {
         clone.write(&format!("{name}/main.tf"), text);
     }
     git::commit_all(clone.root());
-    // The queue is typed into a module that `dev` and `prod` both call. They must not be reported
-    // against each other, so a name that `live/a` doesn't use has no note.
+    // The queue is typed into a module that `dev` and `prod` both call. Each case has the typed
+    // block and the expected note.
     for (text, expected) in [
         (
             QUEUE.to_owned(),
             Some("This queue has the same name as one in stack `live/a`"),
         ),
+        // Adding an unknown `region` doesn't rule out the duplicate.
         (
             QUEUE.replace('}', "  region = var.unknown\n}"),
             Some("This queue has the same name as one in stack `live/a`"),
         ),
+        // Only `dev` and `prod` have a queue named `jobs`, and they aren't reported as duplicates
+        // of each other.
         (QUEUE.replace("orders", "jobs"), None),
     ] {
         let mut editor = TestEditor::start(clone.root());
@@ -287,8 +291,9 @@ fn resource_copied_into_a_shared_module_is_noted_only_against_the_original() {
 }
 
 #[test]
-fn copied_launch_template_is_reported_in_the_edited_stack() {
+fn launch_template_copied_to_another_stack_is_reported_as_a_conflict_in_the_copy() {
     let clone = fresh_clone();
+    // This is an `aws_launch_template` named `orders`.
     let template = QUEUE.replace("sqs_queue", "launch_template");
     clone.write("live/a/main.tf", &template);
     // With a known account, the conflict is an error. `same-slot` means that two resources need a
@@ -339,6 +344,7 @@ fn hover_hides_secrets_and_policy_documents() {
         "#},
     );
     let mut editor = TestEditor::start(clone.root());
+    // No hover may contain the secret. The two queues show their name as `jobs-*` instead.
     for (file, shows_masked_name) in [
         ("m/main.tf", true),
         ("live/b/queue.tf", true),
@@ -373,7 +379,8 @@ fn hover_in_a_shared_module_mentions_the_unknown_account_once() {
 }
 
 #[test]
-fn names_with_an_unknown_variable_are_noted_if_their_literal_parts_match() {
+fn cloud_names_with_an_unknown_variable_are_possible_duplicates_if_their_literal_parts_match() {
+    // Each case has the queue's name in `live/a`, its name in `live/b`, and whether a note appears.
     for (existing_name, typed_name, is_noted) in [
         ("${var.env}-jobs", "${var.env}-jobs", true),
         ("${var.env}-jobs", "${var.env}-mails", false),
@@ -396,7 +403,7 @@ fn names_with_an_unknown_variable_are_noted_if_their_literal_parts_match() {
 }
 
 #[test]
-fn hover_finds_the_only_module_call_that_enables_a_resource() {
+fn hover_says_no_instances_only_if_count_is_zero_in_every_call_of_the_module() {
     let clone = fresh_clone();
     let module = indoc! {r#"
         resource "aws_vpc" "main" {

@@ -1,10 +1,10 @@
 //! Tests that findings are updated when state or other files in a copy of `tests/example` change on
-//! disk. With `FileEvents::Manual` the client reports each change, and with `RealWatcher` the
-//! server watches the files itself.
+//! disk. With `FileEvents::Manual`, the client reports each change through `report_files`. With
+//! `RealWatcher`, the server watches the files itself, and `BOTH_WATCHERS` lists both modes.
 //!
 //! `EXAMPLE_DIAGNOSTICS` lists each file of the unmodified example, followed by its diagnostics as
 //! `SEVERITY CODE RANGE`. Among them is a duplicate in both `UPLOADS_FILES`, because `live/legacy`
-//! and `live/account` both manage the `UPLOADS` bucket.
+//! and `live/account` both manage the bucket whose ARN is `UPLOADS`.
 
 use gantrycd_support::test_editor::FileEvents;
 
@@ -38,12 +38,12 @@ fn check_findings_after_a_state_change(file_events: FileEvents) {
 }
 
 #[test]
-fn a_changed_state_updates_findings_if_the_client_watches_files() {
+fn changed_state_file_updates_findings_if_the_client_watches_files() {
     check_findings_after_a_state_change(FileEvents::Manual);
 }
 
 #[test]
-fn a_changed_state_updates_findings_if_the_server_watches_files() {
+fn changed_state_file_updates_findings_if_the_server_watches_files() {
     check_findings_after_a_state_change(FileEvents::RealWatcher);
 }
 
@@ -88,6 +88,7 @@ fn truncated_state_is_reported_and_the_last_readable_state_stays_in_use() {
 fn deleting_a_file_clears_its_diagnostics() {
     for file_events in FileEvents::BOTH_WATCHERS {
         let (example, mut editor) = start_watching(file_events);
+        // `WORKERS` is `emulators/alice/workers.tf`, which has one diagnostic.
         example.remove(WORKERS);
         editor.report_files(&[WORKERS]);
         editor.expect_diagnostics(&example_diagnostics_without(&[WORKERS]));

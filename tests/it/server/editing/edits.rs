@@ -46,7 +46,8 @@ fn edit_after_wide_characters(capabilities: Value, comment_width: usize) {
     );
     let message = published.list[0]["message"].as_str().unwrap();
     assert!(message.contains("\"localstack/alice\""), "{message}");
-    // `WORKERS` had a note that the realm doesn't reach its resource, which needs a valid realm.
+    // `WORKERS`, another file of this stack, had a note that the realm doesn't apply to its
+    // resource. That note is only reported for a valid realm.
     assert_eq!(editor.diagnostics(WORKERS).to_string(), "");
     // The duplicate remains.
     let main = editor.diagnostics(MAIN).to_string();
@@ -149,6 +150,7 @@ fn adding_and_removing_a_workspace_folder_updates_diagnostics() {
     let mut editor = modern_editor(&example).folders(&["modules"]).start();
     assert!(editor.hover_at(MAIN, KMS_ALIAS).is_none());
     add_folder(&mut editor, "live");
+    // These two files under `live` declare the same bucket, so each now has its duplicate error.
     for file in UPLOADS_FILES {
         assert_eq!(
             editor.diagnostics(file).to_string(),
@@ -177,7 +179,7 @@ fn two_stacks() -> Example {
 const IN_REALM: &str = "locals$0tack/bob";
 
 #[test]
-fn removing_a_folder_keeps_the_findings_of_the_others() {
+fn removing_a_workspace_folder_keeps_the_findings_of_the_remaining_folders() {
     let example = two_stacks();
     let in_a = "a/providers.tf\n  error malformed-realm 21:44-21:58\n";
     let in_both = format!("{in_a}{}", in_a.replace("a/", "b/"));

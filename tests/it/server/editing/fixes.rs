@@ -199,7 +199,7 @@ fn server_advertises_its_code_action_kinds_and_whether_it_resolves_edits() {
     resolves_only_commands["textDocument"]["codeAction"]["resolveSupport"]["properties"] =
         json!(["command"]);
     // Edits are only resolved later if the client supports `data` and can resolve `edit`.
-    for (capabilities, resolves) in [
+    for (capabilities, is_resolved_later) in [
         (resolving_capabilities(), true),
         (modern_capabilities(), false),
         (json!({}), false),
@@ -221,7 +221,7 @@ fn server_advertises_its_code_action_kinds_and_whether_it_resolves_edits() {
         assert_eq!(provider["codeActionKinds"], kinds);
         assert_eq!(
             provider.get("resolveProvider"),
-            resolves.then_some(&json!(true))
+            is_resolved_later.then_some(&json!(true))
         );
         editor.finish();
     }
@@ -261,7 +261,7 @@ fn the_edit_of_a_fix_is_computed_when_the_user_chooses_it() {
 }
 
 #[test]
-fn resolving_a_fix_fails_after_the_document_has_changed() {
+fn code_action_resolve_request_fails_after_the_document_has_changed() {
     let (example, mut editor) = start(resolving_capabilities());
     let at = editor.locate(MAIN, IN_KMS_ALIAS);
     editor.open(MAIN);
@@ -296,7 +296,7 @@ fn resolving_a_fix_fails_after_the_document_has_changed() {
 }
 
 #[test]
-fn resolving_a_fix_fails_after_its_finding_has_disappeared() {
+fn code_action_resolve_request_fails_after_its_finding_has_disappeared() {
     const STORAGE: &str = "live/account/storage.tf";
     let (example, mut editor) = start(resolving_capabilities());
     let offered = editor.code_actions_at(STORAGE, "res$0ource").remove(0);
@@ -376,18 +376,20 @@ fn fix_all_applies_every_safe_fix_of_a_file() {
     }
 }
 
-/// The kind of code action that adds an ignore comment to every resource that the realm in
-/// `default_tags` doesn't reach. The editor plugins request it for their "ignore all" command.
+/// The kind of the "ignore all" code action, which adds an ignore comment to every resource that
+/// the realm in `default_tags` doesn't apply to.
 const IGNORE_UNREACHED: &str = "source.ignoreUnreached.gantrycd";
 
 #[test]
-fn ignore_unreached_action_covers_every_resource_that_default_tags_do_not_reach() {
+fn ignore_all_action_adds_a_comment_to_each_resource_that_default_tags_do_not_apply_to() {
     let (_example, mut editor) = start(modern_capabilities());
-    // `default_tags` don't apply to autoscaling groups. `WORKERS` has one, and this adds a second.
+    // `default_tags` don't apply to autoscaling groups. The file `WORKERS` in Alice's stack has
+    // one, and this adds a second.
     editor.open(WORKERS);
     let second_group = "resource \"aws_autoscaling_group\" \"spare\" {}\n";
     editor.prepend(WORKERS, second_group);
-    // In `MAIN`, the finding is a duplicate that exists because the realm doesn't reach the alias.
+    // Each case has a file and the number of comments to insert. The alias in `MAIN` can't have
+    // tags, so `default_tags` don't apply to it either.
     for (file, resources) in [(WORKERS, 2), (MAIN, 1)] {
         let actions = editor.code_actions(file, FILE_START, Some(&[IGNORE_UNREACHED]));
         let [action] = &actions[..] else {
@@ -401,7 +403,7 @@ fn ignore_unreached_action_covers_every_resource_that_default_tags_do_not_reach(
 }
 
 #[test]
-fn ignore_unreached_action_is_not_offered_for_other_duplicates_or_broader_kinds() {
+fn ignore_all_action_is_only_offered_on_explicit_request_and_for_default_tags_findings() {
     let (_example, mut editor) = start(modern_capabilities());
     for (file, only) in [
         // This file has a duplicate bucket, which has nothing to do with `default_tags`.
@@ -461,6 +463,7 @@ fn no_fixes_are_offered_in_installed_modules() {
         }
     "#};
     example.write(INSTALLED, block);
+    // Write a state file that contains the module's queue, with this ARN.
     let queue = r#""module": "module.logs", "type": "aws_sqs_queue", "name": "q""#;
     let arn = r#""arn": "arn:aws:sqs:eu-west-1:111122223333:q""#;
     example.write("terraform.tfstate", state(queue, arn));

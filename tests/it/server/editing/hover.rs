@@ -10,7 +10,7 @@ use gantrycd_support::test_editor::uri;
 use super::{IN_KMS_ALIAS, KMS_ALIAS, MAIN, modern_capabilities, read_hover, start};
 
 #[test]
-fn hover_on_a_resource_shows_its_identity_and_its_readers() {
+fn hover_shows_the_identity_and_links_a_resource_with_its_consumers_in_other_stacks() {
     let (example, mut editor) = start(modern_capabilities());
     let (file, header) = (
         "live/account/dns.tf",
@@ -50,7 +50,7 @@ fn hover_on_a_resource_shows_its_identity_and_its_readers() {
 }
 
 #[test]
-fn hover_explains_why_a_realm_does_not_reach_a_resource() {
+fn hover_says_whether_the_realm_in_default_tags_applies_to_a_resource() {
     let (example, mut editor) = start(modern_capabilities());
     // `MAIN` is `emulators/alice/main.tf`. Its KMS alias doesn't support tags.
     let (text, range) = read_hover(&mut editor, MAIN, IN_KMS_ALIAS);
@@ -75,7 +75,7 @@ fn hover_explains_why_a_realm_does_not_reach_a_resource() {
 }
 
 #[test]
-fn hover_on_a_realm_shows_what_it_applies_to() {
+fn hover_on_a_realm_tag_says_which_resources_it_affects() {
     let (_example, mut editor) = start(modern_capabilities());
     let file = "emulators/alice/providers.tf";
     let (text, range) = read_hover(&mut editor, file, "locals$0tack-alice");

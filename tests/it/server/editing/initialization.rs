@@ -44,7 +44,8 @@ fn requests_before_initialize_are_refused() {
     let mut editor = TestEditor::builder(example.root()).spawn();
     let not_initialized = editor.request_error("textDocument/hover", json!({}));
     assert_eq!(not_initialized, error_code::SERVER_NOT_INITIALIZED);
-    // The refusal doesn't keep the server from working afterward.
+    // The refusal doesn't keep the server from working afterward. It reports the duplicate on line
+    // 6.
     editor.initialize(editor.initialize_params());
     assert_eq!(editor.problems(MAIN), ["6 error duplicate-identity"]);
     editor.finish();

@@ -57,7 +57,7 @@ fn pending_requests_do_not_delay_the_exit() {
 }
 
 #[test]
-fn invalid_messages_are_logged_and_skipped() {
+fn server_keeps_working_after_invalid_or_unknown_messages() {
     let (_example, mut editor) = start(modern_capabilities());
     for body in [
         &b"{ this is no JSON"[..],

@@ -57,6 +57,7 @@ fn gantrycd_hcl_supports_diagnostics_quick_fixes_and_hover() {
     "#};
     editor.open_with(GANTRYCD_HCL, text);
     let published = editor.diagnostics(GANTRYCD_HCL);
+    // `workspace-file` is the code for mistakes in `gantrycd.hcl` itself.
     assert_eq!(published.to_string(), "  error workspace-file 1:2-1:19\n");
     assert_eq!(
         published.list[0]["message"],
@@ -249,7 +250,7 @@ fn changed_editor_settings_take_effect_and_override_gantrycd_hcl() {
 }
 
 #[test]
-fn invalid_editor_settings_are_reported_once_and_the_others_apply() {
+fn invalid_editor_settings_are_reported_once_and_the_valid_ones_still_apply() {
     let (_example, mut editor) = start(modern_capabilities());
     let settings = json!({ "checks": {
         "duplicate-identity": "warning",
@@ -331,7 +332,7 @@ fn the_server_requests_settings_if_the_client_supports_it() {
 }
 
 #[test]
-fn variables_can_be_set_in_editor_settings() {
+fn terraform_variables_can_be_set_in_editor_settings() {
     let example = Example::empty();
     let realm = indoc! {r#"
         variable "realm" {}

@@ -1,6 +1,7 @@
-//! Tests for `workspace/executeCommand`, mostly with `gantrycd.showGraph`, which draws the
-//! dependencies between stacks. Most tests run on a copy of `tests/example`. In a quoted snippet,
-//! `$0` marks the cursor.
+//! Tests for `workspace/executeCommand` with `gantrycd.showGraph`, which draws the dependencies
+//! between stacks, and `gantrycd.openLink`, which opens a section of the manual.
+//!
+//! Most tests run on a copy of `tests/example`. In a quoted snippet, `$0` marks the cursor.
 
 use std::path::Path;
 
@@ -41,7 +42,7 @@ fn the_server_announces_its_commands() {
 }
 
 #[test]
-fn graph_is_rendered_in_the_requested_format() {
+fn stack_graph_is_rendered_in_the_requested_format() {
     let (example, mut editor) = start();
     let prefixes = [
         ("html", "<!DOCTYPE html>\n"),
@@ -103,7 +104,7 @@ fn the_graph_can_be_limited_to_some_stacks() {
 }
 
 #[test]
-fn graph_reflects_unsaved_changes() {
+fn stack_graph_reflects_unsaved_changes() {
     let (_example, mut editor) = start();
     // Returns the `when` field of each duplicate in the graph. `now` means that several stacks
     // already manage the object.
@@ -209,7 +210,7 @@ fn assert_private_graph_file(path: &str, cache: &Example) {
 }
 
 #[test]
-fn quick_fix_opens_the_manual_section_that_the_help_text_refers_to() {
+fn code_action_on_a_breaking_change_opens_the_relevant_section_of_the_manual() {
     let mut capabilities = modern_capabilities();
     capabilities["window"] = json!({ "showDocument": { "support": true } });
     let (example, cache, mut editor) = start_with_cache(capabilities);
@@ -221,6 +222,7 @@ fn quick_fix_opens_the_manual_section_that_the_help_text_refers_to() {
             .read(file)
             .replacen("description = \"", "description = \"new ", 1),
     );
+    // Request the code actions for the security group, which is the file's first block.
     let [last_line, ..] = editor.locate(file, "\n}\n$0");
     let first_block = [0, 0, last_line, 0];
     let actions = editor.code_actions(file, first_block, None);
@@ -250,7 +252,7 @@ fn quick_fix_opens_the_manual_section_that_the_help_text_refers_to() {
 }
 
 #[test]
-fn client_is_asked_to_open_the_saved_graph() {
+fn show_graph_command_saves_a_file_and_asks_the_client_to_open_it() {
     let mut capabilities = modern_capabilities();
     capabilities["window"] = json!({ "showDocument": { "support": true } });
     let (_example, cache, mut editor) = start_with_cache(capabilities.clone());
@@ -287,7 +289,7 @@ fn assert_path_is_shown(editor: &mut TestEditor, path: &str) {
 }
 
 #[test]
-fn graph_path_is_shown_if_the_client_cannot_open_documents() {
+fn show_graph_command_reports_the_file_path_if_the_client_cannot_open_documents() {
     let (_example, cache, mut editor) = start_with_cache(modern_capabilities());
     let response = show_graph(&mut editor, &json!({ "open": true }));
     let path = response["path"].as_str().unwrap().to_owned();

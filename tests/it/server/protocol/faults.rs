@@ -1,10 +1,11 @@
-//! Tests that the language server keeps working after protocol errors, panics and very large
-//! inputs.
+//! Tests the language server in unusual conditions: protocol errors, canceled requests, panics,
+//! very large inputs and a client that stops reading. Two more tests cover a code action request
+//! whose cursor misses the diagnostic, and the server's use of huge pages on Linux.
 //!
-//! The workspace has one file, `TEXT_WITH_FINDING`, with a misplaced ignore comment on its first
-//! line. As long as that finding (`DIAGNOSTIC`) is reported, the server is working. Diagnostics
-//! have a `version` if they come from the open document, and none if they come from the file on
-//! disk.
+//! The workspace's `main.tf` contains `TEXT_WITH_FINDING`, whose first line is a misplaced ignore
+//! comment (`COMMENT`). As long as that finding (`DIAGNOSTIC`) is reported, the server is working.
+//! Diagnostics have a `version` if they come from the open document, and none if they come from the
+//! file on disk.
 
 use std::fs;
 use std::process::Stdio;
@@ -142,6 +143,7 @@ fn failed_analysis_is_reported_and_the_previous_findings_are_kept() {
     };
 
     let before = read_counts(&mut editor, false);
+    // There must be an error or a warning, or the test would prove nothing.
     assert_ne!(before[1..], [0, 0], "there are no findings to keep");
     editor.open_with("main.tf", &format!("# panic\n{TEXT_WITH_FINDING}"));
     assert_eq!(read_counts(&mut editor, true), before);
@@ -166,7 +168,7 @@ fn failed_analysis_is_reported_and_the_previous_findings_are_kept() {
 }
 
 #[test]
-fn fix_is_offered_outside_its_range_only_if_the_request_lists_the_diagnostic() {
+fn quick_fix_for_a_diagnostic_away_from_the_cursor_is_offered_only_if_the_request_lists_it() {
     let example = workspace_with_finding("main.tf");
     let support = json!({ "dataSupport": true, "resolveSupport": { "properties": ["edit"] } });
     let mut capabilities = modern_capabilities();
@@ -248,7 +250,7 @@ fn responses_to_unknown_requests_are_ignored() {
 }
 
 #[test]
-fn deeply_nested_text_is_analyzed() {
+fn deeply_nested_hcl_does_not_prevent_a_file_from_being_analyzed() {
     let (_example, mut editor) = open_main_with_finding();
     let depth = 10_000;
     for (open, close) in [
@@ -318,9 +320,9 @@ fn unknown_method_is_refused_in_a_request_but_ignored_in_a_notification() {
 #[test]
 fn server_recovers_after_a_message_with_the_wrong_content_length() {
     let (_example, mut editor) = open_main_with_finding();
-    // The body is 30 bytes long, so the first length is too short and the others are too long.
-    // `version` is that of the valid edit that follows. A short length logs two errors: one for the
-    // truncated body and one for the leftover bytes.
+    // Each case has the version of the valid edit that follows the message, the message's
+    // `Content-Length`, and the number of errors logged. The body is 30 bytes long. A length that
+    // is too short logs two errors: one for the truncated body and one for the leftover bytes.
     for (version, length, log_count) in [(2, 5, 2), (3, 40, 1), (4, 1_000_000, 1)] {
         let body = r#"{"jsonrpc":"2.0","method":"a"}"#;
         editor

@@ -25,7 +25,7 @@ fn open_file_deleted_on_disk_is_analyzed_only_while_it_has_unsaved_edits() {
 }
 
 #[test]
-fn findings_in_a_newer_file_on_disk_are_mapped_to_the_open_document() {
+fn diagnostic_ranges_refer_to_the_open_document_even_if_the_file_on_disk_is_newer() {
     let (example, mut editor) = open_main_with_finding();
     let text = example.read("main.tf");
     let params = editor.document_params("main.tf");
@@ -62,8 +62,8 @@ fn finding_for_a_deleted_block_moves_to_main_tf_once_the_deletion_is_saved() {
     editor.set_text("a/bucket.tf", "# gone\n");
     assert_eq!(list_reported_files(&mut editor), ["a/bucket.tf"]);
 
-    // Save it, with a different line ending. A fresh server can't know where the block was, so it
-    // uses `main.tf`, and the running server must agree.
+    // Save the deletion, as an editor that writes CRLF line endings would. A fresh server can't
+    // know where the block was, so it uses `main.tf`, and the running server must agree.
     example.write("a/bucket.tf", "# gone\r\n");
     let mut fresh = TestEditor::start(example.root());
     assert_eq!(list_reported_files(&mut fresh), ["a/main.tf"]);
@@ -105,6 +105,7 @@ fn rename_is_refused_while_an_open_document_is_older_than_its_file() {
     editor.open("b.tf");
     assert!(rename(&mut editor).contains("newText"));
 
+    // On disk, rename the local `b` to `longer`. The open document still has the old text.
     example.write("b.tf", "locals { longer = local.old }\n");
     editor.report_files(&["b.tf"]);
     assert!(rename(&mut editor).contains("b.tf has changed on disk"));

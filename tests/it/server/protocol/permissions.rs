@@ -10,7 +10,8 @@ use gantrycd_support::test_editor::{TestEditor, WHOLE_FILE};
 use serde_json::{Value, json};
 
 #[test]
-fn editor_settings_cannot_name_a_program_or_a_file() {
+fn editor_settings_that_name_a_program_to_run_or_a_file_to_read_are_ignored() {
+    // This workspace has a single stack, `a`.
     let example = Example::with_backend_file();
     let mut editor = TestEditor::start(example.root());
     // Each case has settings that name a program or a file, and the key that the warning must
@@ -57,7 +58,7 @@ fn execute(editor: &mut TestEditor, command: &str, argument: Value) -> String {
 }
 
 #[test]
-fn session_that_fetches_no_state_writes_no_files_and_reveals_no_secrets() {
+fn ordinary_editing_session_neither_writes_to_the_workspace_nor_reveals_secrets() {
     const FILE: &str = "live/orders/database.tf";
     let example = Example::copy();
     // The example has a secret in its state, which no response may contain.

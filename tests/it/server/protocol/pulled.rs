@@ -98,7 +98,7 @@ fn diagnostics_are_not_pushed_to_a_client_that_only_pulls() {
 }
 
 #[test]
-fn workspace_report_covers_all_files_and_clears_deleted_ones() {
+fn pulled_workspace_diagnostics_cover_all_files_and_are_empty_for_a_deleted_file() {
     let example = workspace_with_finding("a.tf");
     example.write("b.tf", TEXT_WITH_FINDING);
     let mut editor = TestEditor::builder(example.root())
@@ -150,7 +150,7 @@ fn client_that_supports_push_and_pull_receives_pushed_diagnostics() {
 }
 
 #[test]
-fn after_an_edit_the_server_asks_for_a_refresh_of_other_files() {
+fn client_is_asked_to_pull_diagnostics_again_after_an_edit_affects_other_files() {
     let example = Example::copy();
     let mut editor = TestEditor::builder(example.root())
         .capabilities(pulling_capabilities())
@@ -179,7 +179,7 @@ fn after_an_edit_the_server_asks_for_a_refresh_of_other_files() {
 }
 
 #[test]
-fn diagnostics_are_published_if_the_client_does_not_support_refresh() {
+fn diagnostics_are_pushed_if_the_client_can_pull_them_but_does_not_support_refresh_requests() {
     let example = workspace_with_finding("main.tf");
     let mut capabilities = pulling_capabilities();
     capabilities["workspace"]["diagnostics"] = Value::Null;

@@ -47,6 +47,7 @@ fn record(example: &Example, output: &Example, extra_arguments: &[&str]) {
 fn replay(output: &Example) -> Vec<Value> {
     let mut command = server();
     let command = command.arg("replay").arg(output.path("record"));
+    // `TEST_SWITCH` freezes the server's clock, as it was during the recorded session.
     let output = command.env(TEST_SWITCH, "1").output().unwrap();
     assert!(output.status.success(), "{output:?}");
     let text = String::from_utf8(output.stdout).unwrap();
@@ -83,7 +84,7 @@ fn log_contains_methods_and_timings_but_no_document_content() {
 
 #[cfg(unix)]
 #[test]
-fn recording_contains_document_content_and_is_readable_only_by_its_owner() {
+fn session_recording_contains_document_content_and_is_readable_only_by_its_owner() {
     use std::os::unix::fs::PermissionsExt as _;
     let example = workspace_with_finding("main.tf");
     let output = Example::empty();

@@ -18,7 +18,7 @@ const SPECIAL_DIRECTORY: &str = "a b [c] {d}^|";
 const ESCAPED_DIRECTORY: &str = "a%20b%20%5Bc%5D%20%7Bd%7D%5E%7C";
 
 #[test]
-fn diagnostics_use_the_uri_as_the_client_spelled_it() {
+fn diagnostics_keep_the_clients_percent_encoding_of_a_document_uri() {
     let file = format!("{SPECIAL_DIRECTORY}/main.tf");
     let example = workspace_with_finding(&file);
     let mut editor = TestEditor::builder(&example.path(SPECIAL_DIRECTORY))
@@ -38,12 +38,13 @@ fn diagnostics_use_the_uri_as_the_client_spelled_it() {
 }
 
 #[test]
-fn different_spellings_of_a_uri_refer_to_the_same_document() {
+fn uris_that_normalize_to_the_same_path_refer_to_the_same_document() {
     let example = workspace_with_finding("a b/main.tf");
     let mut editor = modern_editor(&example).start();
     assert_eq!(editor.diagnostics("a%20b/main.tf").to_string(), DIAGNOSTIC);
     editor.open_with("a%20b/main.tf", TEXT_WITH_FINDING);
     assert_eq!(editor.diagnostics("a%20b/main.tf").version, Some(1));
+    // Edit the document through three other URIs, each of which normalizes to `a b/main.tf`.
     let mut version = 1;
     for spelling in [
         example.path("a b/main.tf"),
@@ -66,7 +67,7 @@ fn different_spellings_of_a_uri_refer_to_the_same_document() {
 }
 
 #[test]
-fn code_actions_use_the_uri_as_the_client_spelled_it() {
+fn code_action_edits_use_the_exact_uri_that_the_client_opened() {
     let example = workspace_with_finding("main.tf");
     let mut editor = modern_editor(&example).start();
     editor.open_with("./main.tf", TEXT_WITH_FINDING);

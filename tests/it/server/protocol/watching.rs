@@ -129,7 +129,8 @@ fn a_directory_that_was_replaced_is_still_watched() {
     let example = workspace_with_finding("a/main.tf");
     let mut editor = start(&example, FileEvents::RealWatcher);
     let finding_in = |line: usize| format!("a/main.tf\n{}", diagnostic_moved_down(line));
-    // Replace the directory twice. After each swap, an edit inside it must move the finding.
+    // Replace the directory twice. After each swap, an edit inside it must move the finding from
+    // `old_line` to `new_line`.
     for (old_line, new_line) in [(0, 1), (1, 0)] {
         // Swap in a new directory with the same name and contents.
         example.write("new/main.tf", example.read("a/main.tf"));
@@ -201,7 +202,7 @@ b/main.tf
 ";
 
 #[test]
-fn a_state_outside_of_the_workspace_is_watched() {
+fn state_file_outside_of_the_workspace_is_watched() {
     for file_events in FileEvents::BOTH_WATCHERS {
         let example = Example::empty();
         let elsewhere = Example::empty();
@@ -229,7 +230,7 @@ fn a_state_outside_of_the_workspace_is_watched() {
 }
 
 #[test]
-fn an_invalid_state_is_reported_until_it_is_valid_again() {
+fn corrupt_state_file_is_reported_until_it_is_valid_again() {
     for file_events in FileEvents::BOTH_WATCHERS {
         let example = Example::empty();
         for stack in ["a", "b"] {
@@ -242,9 +243,8 @@ fn an_invalid_state_is_reported_until_it_is_valid_again() {
         for garbage in garbage {
             example.replace("a/terraform.tfstate", garbage);
             editor.report_files(&["a/terraform.tfstate"]);
-            // The duplicate remains, because the server keeps using the last valid state.
-            // Insert the warning as the last diagnostic of `a/main.tf`, just before `b/main.tf` is
-            // listed.
+            // The duplicate remains, because the server keeps using the last valid state. Expect
+            // `DUPLICATES` with the warning added to the diagnostics of `a/main.tf`.
             let with_warning = "  warning unreadable-state 0:0-0:31\nb/main.tf";
             editor.expect_diagnostics(&DUPLICATES.replace("b/main.tf", with_warning));
             example.replace("a/terraform.tfstate", state("one"));
@@ -276,7 +276,7 @@ fn diagnostic_in_a_yaml_file_disappears_when_the_file_is_corrected() {
 }
 
 #[test]
-fn directory_is_watched_once_an_unsaved_edit_stops_excluding_it() {
+fn directory_is_watched_once_an_unsaved_edit_removes_it_from_the_exclude_setting() {
     let example = workspace_with_finding("a/main.tf");
     example.write("b/main.tf", TEXT_WITH_FINDING);
     example.write("gantrycd.hcl", "exclude = [\"b\"]\n");
@@ -314,7 +314,8 @@ fn retargeted_symlink_is_watched_at_its_new_target_outside_the_workspace() {
 
 #[test]
 fn each_file_that_the_analysis_reads_is_watched() {
-    // Each case has a file, the expression that reads a realm from it, and the file's content.
+    // Each case has a file, the expression that reads a realm from it, and the file's content, in
+    // which `REALM` is a placeholder. The editor's workspace is the directory `repo`.
     let cases = [
         ("repo/a/n.tftpl", r#"templatefile("n.tftpl", {})"#, "REALM"),
         ("repo/.hidden/n.txt", r#"file("../.hidden/n.txt")"#, "REALM"),
