@@ -88,7 +88,8 @@ impl Organization {
     }
 
     /// Publishes `web` before and after `break_evaluation` makes its consumers impossible to
-    /// evaluate. Asserts that they stay in the index unchanged, and that `publish` prints `reason`.
+    /// evaluate. Asserts that they stay in the index unchanged, and that `publish` prints a "Kept"
+    /// message that contains `reason`.
     #[track_caller]
     fn assert_kept(&self, break_evaluation: impl Fn(&Repository), reason: &str) {
         let rows = "select distinct address, identity_key, details, path, line from \
@@ -113,7 +114,7 @@ impl Organization {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn publish_keeps_earlier_consumers_if_their_module_is_not_installed() {
+fn published_consumer_stays_in_the_index_if_its_module_is_not_installed() {
     let source = "git::https://git.acme.example/shop.git";
     let call = formatdoc! {r#"
         module "shop" {{
@@ -169,7 +170,7 @@ fn publish_keeps_earlier_consumers_if_their_module_is_not_installed() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn publish_keeps_earlier_consumers_if_their_terragrunt_source_is_not_downloaded() {
+fn published_consumer_stays_in_the_index_if_its_terragrunt_source_is_not_downloaded() {
     let organization = Organization::new("");
     let write_unit = |web: &Repository, source: &str| {
         let unit = formatdoc! {r#"
@@ -188,8 +189,9 @@ fn publish_keeps_earlier_consumers_if_their_terragrunt_source_is_not_downloaded(
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn publish_keeps_earlier_consumers_if_their_file_has_a_syntax_error() {
-    // The errors are a missing operand, an unclosed block and an unterminated string.
+fn published_consumer_stays_in_the_index_if_its_file_has_a_syntax_error() {
+    // Each pair introduces a syntax error into `output_reader`'s text: a missing operand, an
+    // unclosed `output` block, and an unterminated string in `config`.
     for (valid, broken) in [
         ("outputs.arn }", "outputs.arn + }"),
         ("outputs.arn }", "outp"),
@@ -207,7 +209,7 @@ fn publish_keeps_earlier_consumers_if_their_file_has_a_syntax_error() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn publish_keeps_earlier_consumers_if_they_use_an_unknown_variable() {
+fn published_consumer_stays_in_the_index_if_a_variable_that_it_uses_becomes_unknown() {
     let topic_reader = indoc! {r#"
         data "aws_sns_topic" "sales" {
           name = var.name
@@ -233,7 +235,8 @@ fn publish_keeps_earlier_consumers_if_they_use_an_unknown_variable() {
 #[test]
 #[ignore = "needs PostgreSQL"]
 fn publish_drops_a_removed_consumer_even_if_another_cannot_be_evaluated() {
-    // A second `terraform_remote_state` block, whose key can never be evaluated.
+    // A second `terraform_remote_state` block and output, both renamed to `other`. The block's key
+    // can never be evaluated, because `var.key` has no value.
     let unknown = output_reader("var.key", "outputs.a")
         .replace("sales", "other")
         .replace("topic", "other");
@@ -241,7 +244,8 @@ fn publish_drops_a_removed_consumer_even_if_another_cannot_be_evaluated() {
     let organization = Organization::new(&(readers() + &unknown));
     let (index, web) = (&organization.index, &organization.web);
     index.publish(web, &[]);
-    // Stop reading the output. The unknown block is no reason to keep that consumer.
+    // Read `sales.backend` instead of `sales.outputs.arn`, so that the output is no longer used.
+    // The unknown block is no reason to keep that consumer.
     let blocks = readers().replace("outputs.arn", "backend") + &unknown;
     web.write_blocks("live/web", &blocks);
     web.commit(FIRST_COMMIT + 1);

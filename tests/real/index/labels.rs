@@ -12,7 +12,7 @@ const PASSWORD_POLICY: &str = "resource \"aws_iam_account_password_policy\" \"p\
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn repositories_conflict_if_they_share_an_account_id_but_not_a_scope_label() {
+fn scope_matches_across_repositories_if_it_is_an_account_id_but_not_if_it_is_a_label() {
     let (label, account_id) = ("prod", "111122223333");
     for (scope, finding_count) in [(label, 0), (account_id, 1)] {
         let index = Index::new();

@@ -1,6 +1,7 @@
 //! Tests that when gantrycd-ls connects to the organization index, it handles certificates,
-//! connection URLs and environment variables the way the real `psql` does, apart from a few
-//! deliberate differences.
+//! connection URLs and environment variables the way the real `psql` does. Most cases try both
+//! programs and expect the same result. The rest cover deliberate differences: gantrycd-ls is more
+//! careful about where it sends a password, and has its own connection timeout.
 
 use std::fs;
 use std::io;
@@ -152,7 +153,7 @@ impl TlsServer {
 
 #[test]
 #[ignore = "needs PostgreSQL and OpenSSL"]
-fn certificates_are_accepted_or_rejected_like_in_psql() {
+fn server_certificates_are_accepted_or_rejected_like_in_psql() {
     let server = TlsServer::start();
     // The columns are the server's certificate, the host to connect to, `sslmode`, the certificate
     // to trust, and whether connecting succeeds.
@@ -272,6 +273,7 @@ fn url_parameters_and_environment_variables_work_like_in_psql() {
     // This certificate is for `localhost`, and is signed by `root`.
     server.present("named");
     let (root, password) = (("PGSSLROOTCERT", "~root.crt"), ("PGPASSWORD", PASSWORD));
+    // This makes `root` one of the system's root certificates.
     let system = ("SSL_CERT_FILE", "~root.crt");
     // The columns are the user, the URL's query, the environment, and whether connecting succeeds.
     #[rustfmt::skip]
@@ -368,8 +370,9 @@ fn pgpassword_is_never_sent_to_a_server_configured_in_the_editor() {
         "create role editing login password '{PASSWORD}' in role gantrycd_reader"
     ));
     let url = index.url("editing");
-    // The login fails if the URL comes from the editor's setting, but works if it comes from the
-    // environment.
+    // The columns are the URL in `GANTRYCD_LS_INDEX`, the URL in the editor's setting, and the
+    // connection status that the editor reports. The login is denied if the URL comes from the
+    // setting, because `PGPASSWORD` is withheld.
     for (variable, setting, state) in [("", json!(url), "denied"), (&url, json!(null), "answered")]
     {
         let mut command = web.command(variable);
@@ -381,7 +384,7 @@ fn pgpassword_is_never_sent_to_a_server_configured_in_the_editor() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn require_index_waits_longer_than_the_default_connect_timeout() {
+fn check_with_require_index_waits_for_a_server_that_is_slow_to_connect() {
     let index = Index::new();
     let (web, listener) = (
         with_topic("web", "a"),
@@ -393,7 +396,8 @@ fn require_index_waits_longer_than_the_default_connect_timeout() {
         index.database
     );
     let port = index.postgres.port;
-    // Delay the connection beyond the default timeout of 3 seconds.
+    // Forward one connection to PostgreSQL, but only after the default timeout of 3 seconds has
+    // passed.
     thread::spawn(move || {
         let (client, _) = listener.accept().unwrap();
         thread::sleep(Duration::from_secs(4));

@@ -1,7 +1,13 @@
-//! Tests that renamed and deleted stacks leave no stale rows in the organization index, and that
-//! publishing old state doesn't make it look current. Terraform identifies a state by its lineage
-//! and numbers its versions with a serial, which `write_state` takes after the stack's directory.
-//! By default, a stack's lineage and backend key are both its directory, such as `live/web`.
+//! Tests that renamed and deleted stacks leave no stale entries in the organization index, that a
+//! copy of a state isn't mistaken for a renamed stack, and that publishing old state doesn't make
+//! it look current.
+//!
+//! Terraform identifies a state by its lineage, and numbers its versions with a serial. By default,
+//! a stack's lineage and backend key are both its directory, such as `live/web`.
+//!
+//! `write_state` takes a directory, a lineage, a serial and the resources. `store_state` turns that
+//! file into cached state, as if `refresh` had fetched it. `with_topic(name, topic)` creates a
+//! repository whose stack `live/{name}` manages that SNS topic.
 
 use std::fs;
 
@@ -63,7 +69,7 @@ fn publishing_from_a_renamed_repository_supersedes_its_old_entries() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn moved_stack_replaces_its_old_name_even_with_a_partial_backend() {
+fn publishing_a_moved_stack_replaces_its_old_entry_even_with_a_partial_backend() {
     let index = Index::new();
     let (events, web) = owner_and_reader(&index);
     // Move the stack, and apply a change that removes the consumer. The lineage stays the same.
@@ -109,6 +115,7 @@ fn states_with_the_same_lineage_in_different_backends_stay_separate_stacks() {
     assert_eq!((check.code, &*check.stderr), (0, ""));
     let status = web.run(&index.url("auditor"), &["index", "status"]).stdout;
     assert!(
+        // `index status` lists the stacks that share a lineage, without advising to remove any.
         !status.contains("index forget") && status.contains("either copies or old names"),
         "{status}"
     );
@@ -218,7 +225,7 @@ fn set_age(web: &Repository, seconds: u64) {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn published_age_reflects_when_the_state_was_fetched() {
+fn age_of_a_published_stack_is_measured_from_when_its_state_was_fetched() {
     let index = Index::new();
     let web = with_topic("web", "a");
     web.write(
@@ -252,7 +259,7 @@ fn published_age_reflects_when_the_state_was_fetched() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn local_state_file_is_published_as_current_however_old_it_is() {
+fn state_of_a_stack_without_a_backend_is_published_as_fresh_even_if_the_file_is_old() {
     let index = Index::new();
     let web = with_topic("web", "a");
     // Without a backend, the local file is the real state rather than a copy that can be outdated.
@@ -265,12 +272,14 @@ fn local_state_file_is_published_as_current_however_old_it_is() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn most_recently_fetched_state_wins_if_one_has_no_lineage() {
+fn index_keeps_the_most_recently_fetched_state_if_either_state_lacks_a_lineage() {
     let index = Index::new();
     let web = with_topic("web", "a");
     // Publishes a state with one topic, fetched `minutes_ago`. Without a lineage, the state has the
-    // format of `terraform show -json`. Returns the result of `publish`, and the topic now in the
-    // index. `kept` means that the index keeps what it had.
+    // format of `terraform show -json`.
+    //
+    // Returns `RESULT TOPIC`: the word that `publish` prints, and the topic that is now in the
+    // index. For example, `kept a` means that the index ignored this state and still has `a`.
     let publish = |lineage: Option<&str>, topic: &str, minutes_ago: u64| {
         let rows = [("aws_sns_topic.a", topic_attributes(topic))];
         web.write_state("live/web", lineage.unwrap_or_default(), 1, &rows);
@@ -292,6 +301,7 @@ fn most_recently_fetched_state_wins_if_one_has_no_lineage() {
         );
         format!("{} {id}", outcome.stdout.split_whitespace().nth(1).unwrap())
     };
+    // Each state is only published if it was fetched more recently than the one in the index.
     assert_eq!(publish(Some("one"), "a", 9), "published a");
     assert_eq!(publish(None, "b", 10), "kept a");
     assert_eq!(publish(None, "b", 8), "published b");

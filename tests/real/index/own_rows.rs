@@ -1,6 +1,10 @@
-//! Tests that a checkout without state finds its own stacks in the organization index, and that
-//! `--require-index` and `--require-states` fail the check when it can't. `check` exits with 1 if
-//! it finds a problem, and with 2 if it's incomplete. A `fresh_clone` never has state.
+//! Tests that a checkout without state uses what its own stacks have published to the organization
+//! index instead. If that is missing, or if the checkout's cached state is older, `--require-index`
+//! or `--require-states` must fail the check.
+//!
+//! `check` exits with 1 if it finds a problem, and with 2 if it's incomplete. A `fresh_clone` never
+//! has state. `with_topic(name, topic)` creates a repository whose stack `live/{name}` manages that
+//! SNS topic, and has state but isn't published yet.
 
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Outcome, Repository, topic_attributes};
 use indoc::indoc;
@@ -26,6 +30,7 @@ fn moved_or_renamed_stack_is_found_in_the_index_by_its_backend() {
     ];
     for change in changes {
         let (with_topic_kept, with_topic_deleted) = (events.fresh_clone(), events.fresh_clone());
+        // Keep only the stack's output, which deletes the topic.
         with_topic_deleted.write_blocks("live/sales", "output \"arn\" { value = 1 }\n");
         change(&with_topic_kept);
         change(&with_topic_deleted);
@@ -42,7 +47,7 @@ fn moved_or_renamed_stack_is_found_in_the_index_by_its_backend() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn require_index_fails_if_no_stack_has_state_or_is_published() {
+fn check_with_require_index_fails_if_every_stack_is_both_unpublished_and_without_state() {
     let index = Index::new();
     let web = with_topic("web", "a");
     let clone = web.fresh_clone();
@@ -101,7 +106,7 @@ fn stack_with_an_edited_backend_key_does_not_use_its_old_published_state() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn cached_state_older_than_the_index_warns_and_fails_require_states() {
+fn cached_state_older_than_the_published_state_is_a_warning_or_an_error_with_require_states() {
     let index = Index::new();
     let partial_backend = indoc! {r#"
         terraform {

@@ -1,6 +1,8 @@
 //! Tests what `publish` writes to the organization index, and what it keeps, refuses and prunes.
+//!
 //! Terraform identifies a state by its lineage, and numbers its versions with a serial.
-//! `Index::sql` returns one line per row with `|` between the columns, and `t` for true.
+//! `with_topic(name, topic)` creates a repository whose stack `live/{name}` manages that SNS topic.
+//! `Index::sql` returns one line per database row, with `|` between the columns and `t` for true.
 
 use std::fs;
 use std::time::{Duration, SystemTime};
@@ -24,7 +26,7 @@ fn write_topics(repository: &Repository, lineage: &str, serial: u64, names: &[&s
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn only_changed_rows_are_written() {
+fn publish_only_writes_the_database_rows_that_changed() {
     let index = Index::new();
     let web = with_topic("web", "a");
     write_topics(&web, "one", 1, &["a", "b", "c"]);
@@ -83,6 +85,7 @@ fn outdated_state_does_not_replace_the_published_state() {
     let index = Index::new();
     let web = with_topic("web", "a");
     // Publishes a state that was written `minutes_ago`, and returns the exit code and the output.
+    // Its only topic is named after the lineage, so that each lineage has a different object.
     let publish = |lineage, serial, minutes_ago: u64| {
         write_topics(&web, lineage, serial, &[lineage]);
         let file = fs::File::open(web.path("live/web/terraform.tfstate")).unwrap();
@@ -122,7 +125,7 @@ fn outdated_state_does_not_replace_the_published_state() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn publish_fails_if_a_selected_stack_lacks_state_or_the_setup_is_invalid() {
+fn publish_fails_if_a_selected_stack_lacks_state_or_a_prerequisite_is_missing() {
     let index = Index::new();
     let events = Repository::events(Example::empty());
     // Of its two stacks, only `live/sales` has state.
@@ -137,7 +140,8 @@ fn publish_fails_if_a_selected_stack_lacks_state_or_the_setup_is_invalid() {
         index.publish(&events, &["live/s*"]),
         "live/sales  unchanged  1 object\n"
     );
-    // A selected stack without state exits with 1, and an argument that matches nothing with 2.
+    // `publish` exits with 1 if the argument selects `live/alerts`, which has no state, and with 2
+    // if it selects nothing.
     for (argument, code) in [
         ("./live/sales/", 0),
         ("live/alerts", 1),
@@ -208,7 +212,8 @@ fn attribute_tag_and_output_values_are_never_published() {
         ("output.password", json!("not-a-real-secret")),
     ];
     index.publish(&Repository::with_stack("web", "", &rows), &[]);
-    // Addresses are published, as is an entry for the backend, but none of the secret values.
+    // The index has the addresses, an entry for the notification's `bucket` attribute and one for
+    // the backend, but none of the secret values.
     let addresses = "select string_agg(distinct address, ' ') from visible_resource";
     assert_eq!(
         index.sql(addresses),
@@ -222,11 +227,12 @@ fn attribute_tag_and_output_values_are_never_published() {
     );
 }
 
-/// Repositories match each other's rows by their hashed keys and JSON `details`, so every release
-/// must compute the same ones. `published_rows.txt` lists the expected rows.
+/// Repositories match each other's entries by their hashed keys and JSON `details`, so every
+/// release must compute the same ones. In `published_rows.txt`, the first line is
+/// `STACK|STACK_KEY|STATE_KEY`, and the others are `ADDRESS|KEY|DETAILS`.
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn published_keys_and_details_match_the_recorded_format() {
+fn hashed_keys_and_json_details_in_the_index_keep_their_released_format() {
     let (index, ..) = Index::with_two_repositories();
     let row = json!({ "project": "shop", "role": "roles/sql", "member": "group:a@shop.example" });
     index.publish(
@@ -270,7 +276,8 @@ fn prune_removes_only_deleted_and_excluded_stacks() {
     repository.commit(FIRST_COMMIT);
     index.publish(&repository, &["-C", "a"]);
     index.publish(&repository, &["-C", "b"]);
-    // A second deployment of `a/gone` must stay. It's listed below as `a/gonepr-1`.
+    // `--instance` publishes a second deployment of `a/gone`, which must stay. `names` appends the
+    // instance to the stack's name, so it appears below as `a/gonepr-1`.
     index.publish(&repository, &["-C", "a", "gone", "--instance", "pr-1"]);
     // `a/newer` must stay, because it comes from a later commit than the clone that prunes.
     let old = repository.fresh_clone();
@@ -282,6 +289,7 @@ fn prune_removes_only_deleted_and_excluded_stacks() {
         || index.sql("select string_agg(name || instance, ' ' order by name, instance) from stack");
     let before = "a/excluded a/gone a/gonepr-1 a/kept a/kept@blue a/nested/own a/newer b/other";
     assert_eq!(names(), before);
+    // In the older clone, delete `a/gone`, and exclude `a/excluded` from the index.
     fs::remove_dir_all(old.path("a/gone")).unwrap();
     old.write(
         "a/gantrycd.hcl",

@@ -1,7 +1,10 @@
-//! Tests that the current version works with an index that released versions have published to.
+//! Tests that the current version works with an organization index that released versions have
+//! published to.
+//!
 //! For each release, `tests/released` has a database dump and the reports that its `check` wrote.
-//! The dump covers three repositories: every stack in `shop` breaks one in `platform`, and `types`
-//! contains made-up resources that exercise every format of hashed key.
+//! `Release::that_changed` lists the releases whose copy of the given files differs from the one
+//! before. The dump covers three repositories: every stack in `shop` breaks one in `platform`, and
+//! `types` contains made-up resources that exercise every format of hashed key.
 
 use std::collections::BTreeSet;
 
@@ -54,7 +57,7 @@ fn repository(name: &str) -> Repository {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn breaking_changes_are_found_in_an_index_that_a_release_published() {
+fn breaking_changes_are_found_in_an_index_published_by_an_older_release() {
     for release in Release::that_changed(&["organization"]) {
         let index = restored_index(release);
         let shop = repository("shop");
@@ -70,7 +73,7 @@ fn breaking_changes_are_found_in_an_index_that_a_release_published() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn clone_without_state_uses_the_rows_that_a_release_published_for_it() {
+fn clone_without_state_uses_the_index_entries_that_an_older_release_published_for_it() {
     for release in Release::that_changed(&["organization"]) {
         let index = restored_index(release);
         let report = index.check(&repository("shop").fresh_clone(), &[]);
@@ -81,7 +84,7 @@ fn clone_without_state_uses_the_rows_that_a_release_published_for_it() {
 /// If a key changed, repositories that use different versions would silently stop matching.
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn every_key_and_row_that_a_release_published_is_still_published() {
+fn every_index_entry_that_an_older_release_published_is_still_published_with_the_same_key() {
     let parent_field = regex::Regex::new(r#""parent":"\w+","#).unwrap();
     for release in Release::that_changed(&[DUMP]) {
         let old = restored_index(release);
@@ -120,7 +123,7 @@ const RELEASED_COLUMNS: &str = "identity_key, is_lookup, details, address, path,
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn migration_changes_nothing_that_released_clients_read() {
+fn schema_migration_changes_nothing_that_older_releases_read() {
     let index = load_dump(VERSION_1, DUMP);
     // Returns what a version 1 reader sees, followed by the tables that a publisher reads.
     let read = || {
@@ -196,7 +199,9 @@ fn publish_removes_a_password_hash_that_an_older_release_stored() {
     repository.commit(FIRST_COMMIT);
     release.restore_cache("secrets/stored", &repository);
     let cached_state: serde_json::Value = repository.read(CACHED_STATE).parse().unwrap();
-    // The hash of the key ID is harmless and must stay. The hash of the password must go.
+    // Read both hashes from the old cached state, where the queue is resource 0 and the parameter
+    // is resource 1. The hash of the KMS key's name is harmless and must stay, but that of the
+    // password must go.
     let hashes = [(0, "kms_master_key_id"), (1, "value")].map(|(row, attribute)| {
         let names = cached_state["resources"][row]["mentioned_names"]
             .as_array()
@@ -204,7 +209,7 @@ fn publish_removes_a_password_hash_that_an_older_release_stored() {
         let name = names.iter().find(|name| name["attribute"] == attribute);
         name.unwrap()["hash"].as_str().unwrap()
     });
-    // Returns whether `text` contains the hash of the key ID, and that of the password.
+    // Returns `[has_key_hash, has_password_hash]` for `text`.
     let find_hashes = |text: String| hashes.map(|hash| text.contains(hash));
     let publish = || repository.run(&index.url("publisher"), &["publish"]).stderr;
     assert_eq!(find_hashes(index.sql("table resource_use")), [true, true]);

@@ -1,7 +1,10 @@
-//! Tests that a state published to the organization index under several names, as after a rename or
-//! a fork, isn't reported as a duplicate of itself. The same goes for objects in separate
-//! emulators, which have identical IDs unless a realm tag tells them apart.
-//! `with_topic(name, topic)` creates a repository whose stack `live/{name}` manages that topic.
+//! Tests two kinds of false duplicate that the organization index must not report:
+//!
+//! - a stack that is published under several names, as after a rename or a fork
+//! - objects in separate cloud emulators, such as LocalStack, which have identical IDs
+//!
+//! `with_topic(name, topic)` creates a repository whose stack `live/{name}` manages that SNS topic,
+//! and `rename` changes a repository's name by changing its Git remote.
 
 use gantrycd_support::example::Example;
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository, topic, topic_attributes};
@@ -34,7 +37,8 @@ fn renamed_forked_or_moved_stack_is_not_a_duplicate_of_itself() {
     // `index status` points out that the two names belong to the same state.
     let pair = "  live/web in github.com/acme/shop, live/web in github.com/acme/web\n";
     assert!(audit("status").ends_with(pair), "{}", audit("status"));
-    // A real duplicate lists the stack once, although it's published under two names.
+    // Another repository really does manage the same topic. Its finding lists our stack once in
+    // `elsewhere`, although the stack is published under two names.
     let report = index.check(&with_topic("orders", "sales"), &[]);
     assert_eq!(
         report["findings"][0]["elsewhere"].as_array().unwrap().len(),
@@ -48,8 +52,8 @@ fn renamed_forked_or_moved_stack_is_not_a_duplicate_of_itself() {
     // After the move, only the backend identifies this as the published stack.
     fork.git(&["mv", "live/web", "live/moved"]);
     assert_eq!(titles(&index.check(&fork, &[])), NO_FINDINGS);
-    // Rewriting the file changes the backend's key to `live/moved`. That makes it a separate stack,
-    // whose topic is a real duplicate.
+    // `write_blocks` also rewrites the backend, whose key becomes `live/moved`. That makes it a
+    // separate stack, whose topic is a real duplicate.
     fork.write_blocks("live/moved", &topic("resource", "sales"));
     assert_eq!(
         titles(&index.check(&fork, &[])).len(),
@@ -62,7 +66,7 @@ fn renamed_forked_or_moved_stack_is_not_a_duplicate_of_itself() {
 /// the published stack as long as either the repository's name or the directory matches.
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn stack_with_a_partial_backend_is_recognized_by_its_repository_or_directory() {
+fn partial_backend_stack_is_not_its_own_duplicate_unless_repository_and_directory_both_change() {
     let index = Index::new();
     let web = with_topic("web", "sales");
     let blocks = [
@@ -133,7 +137,8 @@ fn stack_whose_state_has_no_lineage_is_not_a_duplicate_of_itself() {
 fn objects_in_a_cloud_emulator_are_published_only_if_they_have_a_realm_tag() {
     let index = Index::new();
     let repository = Repository::new("app", Example::empty());
-    // LocalStack uses the account `000000000000`. Ten repositories publish the same three objects.
+    // The account `000000000000` shows that a stack uses LocalStack. Ten repositories publish the
+    // same three objects. Only `shared` has a realm tag, which says which emulator it's in.
     let realm = json!({ "gantrycd:resource-identity-realm": "shared" });
     let arn = |name| format!("arn:aws:sns:eu-west-1:000000000000:{name}");
     let resources = [

@@ -33,7 +33,8 @@ enum Name {
     Visible,
 }
 
-/// Writes a stack with [`secret_topic`], and its state.
+/// Writes a stack that manages the topic (`resource`) or reads it (`data`), along with a state that
+/// does or doesn't mark the topic's name as sensitive.
 fn write_topic_stack(repository: &Repository, stack: &str, keyword: &str, name: Name) {
     let marked = match name {
         Name::Sensitive => "name",
@@ -68,7 +69,7 @@ fn repository(name: &str, keyword: &str) -> Repository {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn name_marked_sensitive_in_one_state_is_hidden_from_all_output() {
+fn object_name_marked_sensitive_in_one_state_is_hidden_from_all_output() {
     let index = Index::new();
     let web = repository("web", "resource");
     write_topic_stack(&web, "live/twin", "resource", Name::Visible);
@@ -139,7 +140,8 @@ fn sensitive_name_is_published_as_a_hash_and_breaking_changes_are_still_found() 
     assert!(published().contains(SECRET));
     write_topic_stack(&web, "live/web", "resource", Name::Sensitive);
     index.publish(&web, &[]);
-    // The consumer spells out the name, which must match the redacted one in its state.
+    // Give the data source `name = "hidden-heron"` instead of the variable. That literal must still
+    // match the redacted name in its state.
     let reader = secret_topic("data").replace("var.name", &format!("{SECRET:?}"));
     orders.write_blocks("live/orders", &reader);
     index.publish(&orders, &[]);
@@ -185,11 +187,12 @@ fn duplicate_is_found_even_if_the_index_only_has_a_hash_of_its_id() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn fresh_clone_finds_a_consumer_of_a_sensitive_name_in_its_own_repository() {
+fn clone_without_state_reports_deleting_a_consumed_object_whose_name_is_sensitive() {
     let index = Index::new();
     let web = repository("web", "resource");
     write_topic_stack(&web, "live/reader", "data", Name::Visible);
-    // The consumer spells out the name, whereas `live/web` only publishes its hash.
+    // Give the data source `name = "hidden-heron"` instead of the variable. That literal must match
+    // the hash, which is all that `live/web` publishes.
     let reader = secret_topic("data").replace("var.name", &format!("{SECRET:?}"));
     web.write_blocks("live/reader", &reader);
     web.commit(FIRST_COMMIT);

@@ -33,7 +33,7 @@ fn write_state(repository: &Repository, lineage: &str, serial: u64, name: &str) 
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn copied_repository_with_the_same_backend_is_warned_about_destroying_resources() {
+fn copied_repository_with_the_same_backend_is_warned_that_it_destroys_the_originals_resources() {
     let index = Index::new();
     let (web, copy) = original_and_copy(&index);
     assert_eq!(titles(&index.check(&copy, &[])), [DESTROYS]);
@@ -62,7 +62,8 @@ fn copied_repository_with_the_same_backend_is_warned_about_destroying_resources(
     let accepted = index.check(&copy, &["--baseline", baseline]);
     assert_eq!(titles(&accepted), NO_FINDINGS);
 
-    // Once the copy has been applied, it's the original that would destroy resources.
+    // Once the copy has been applied, the shared state contains `search` instead of `sales`. Now
+    // it's the original that would destroy a resource, so the same finding names the copy.
     for repository in [&copy, &web] {
         write_state(repository, "live/web", 2, "search");
     }
@@ -75,7 +76,7 @@ fn copied_repository_with_the_same_backend_is_warned_about_destroying_resources(
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn copied_repository_that_only_adds_resources_is_reported_as_a_note() {
+fn shared_state_is_only_a_note_if_the_copied_repository_just_adds_resources() {
     let index = Index::new();
     let (_, copy) = original_and_copy(&index);
     let bucket = indoc! {r#"
@@ -124,7 +125,7 @@ fn shared_state_is_not_reported_for_a_clone_a_fork_or_a_different_lineage() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn stack_moved_to_another_repository_is_not_reported_once_the_old_entry_is_gone() {
+fn stack_moved_to_another_repository_stops_sharing_state_once_its_old_index_entry_is_gone() {
     // Each of these retires the old entry, given the index and the old and new repositories.
     let removals: [fn(&Index, &Repository, &Repository); _] = [
         // Delete the stack from the old repository, and prune it.
@@ -137,7 +138,8 @@ fn stack_moved_to_another_repository_is_not_reported_once_the_old_entry_is_gone(
             write_state(new, "live/web", 2, "sales");
             index.publish(new, &[]);
         },
-        // Run the command that the finding suggests in backticks.
+        // Run the `gantrycd-ls …` command that the finding's help text suggests, which is in
+        // backticks.
         |index, _, new| {
             let report = index.check(new, &[]).to_string();
             let (_, rest) = report.split_once("`gantrycd-ls ").unwrap();
@@ -155,7 +157,7 @@ fn stack_moved_to_another_repository_is_not_reported_once_the_old_entry_is_gone(
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn shared_state_uses_the_backend_config_from_gantrycd_hcl() {
+fn shared_state_is_detected_from_a_backend_key_set_in_gantrycd_hcl() {
     let index = Index::new();
     let (_, copy) = original_and_copy(&index);
     let backend = indoc! {r#"

@@ -1,7 +1,10 @@
 //! Tests that `check` warns before destroying an object whose ID or name appears in an attribute of
-//! another repository's resource, without any data source. The repositories see each other through
-//! the organization index. In most tests, `network` manages a subnet, and a Lambda function in
-//! `web` refers to it by ID. `write_state` takes a stack, a lineage, a serial and the resources.
+//! another repository's resource, without any data source. Also tests how `publish` stores those
+//! references in the organization index, through which the repositories see each other.
+//!
+//! In most tests, `network` manages a subnet, and a Lambda function in `web` refers to it by ID.
+//! `write_state` takes a stack, a lineage, a serial and the resources. A `fresh_clone` has no
+//! state, so it relies on what its stacks have published.
 
 use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository};
 use indoc::{formatdoc, indoc};
@@ -121,7 +124,7 @@ fn destroying_an_object_whose_id_another_repository_uses_is_reported() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn recreating_a_service_account_breaks_its_grant_in_another_repository() {
+fn recreating_a_service_account_is_reported_if_another_repository_grants_it_a_role() {
     let index = Index::new();
     let address = "api@shop-4821.iam.gserviceaccount.com";
     let account = |label| {
@@ -148,7 +151,8 @@ fn recreating_a_service_account_breaks_its_grant_in_another_repository() {
         format!("warning breaks-reader: The next apply replaces a service account that {WEB} uses");
     for checkout in [&accounts.fresh_clone(), &accounts] {
         assert_eq!(titles(&index.check(checkout, &[])), NO_FINDINGS);
-        // The new account gets the same email address, but the grant is bound to the old one.
+        // Renaming the resource without a `moved` block recreates the account. It gets the same
+        // email address, but the grant is bound to the old account.
         checkout.write_blocks("live/network", &account("new"));
         assert_eq!(titles(&index.check(checkout, &[])), [title.as_str()]);
     }
@@ -156,7 +160,7 @@ fn recreating_a_service_account_breaks_its_grant_in_another_repository() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn fresh_clone_finds_id_references_between_its_own_stacks_in_the_index() {
+fn clone_without_state_uses_the_index_to_find_id_references_between_its_own_stacks() {
     let index = Index::new();
     let all = Repository::with_stack("network", NETWORK, &network_state(SUBNET));
     // The subnet's ID is only in the state, which the clone doesn't have.
@@ -190,7 +194,7 @@ fn fresh_clone_finds_id_references_between_its_own_stacks_in_the_index() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn id_used_only_in_an_ignored_argument_or_a_policy_is_reported_as_a_note() {
+fn destroying_an_object_is_only_a_note_if_its_id_is_used_under_ignore_changes_or_in_a_policy() {
     let index = Index::new();
     let network = deleted_network(&index, SUBNET);
     let web = web_repository(SUBNET, "  lifecycle { ignore_changes = [vpc_config] }\n");
@@ -282,8 +286,8 @@ fn ids_and_names_found_in_attributes_are_published_only_as_hashes() {
     for value in [SUBNET, "name-of-a-person", "not-a-real-secret"] {
         assert!(!stored.contains(value), "{stored}");
     }
-    // Since the repository is hidden, readers don't even see the attribute's name. Deleting the
-    // subnet is still reported.
+    // `hidden = true` keeps even the attribute's and the stack's names from other repositories,
+    // which query the view `visible_resource`. Deleting the subnet is still reported.
     assert!(!index.sql("table visible_resource").contains("vpc_config"));
     assert_eq!(
         titles(&index.check(&deleted_network(&index, SUBNET), &[])),
@@ -302,8 +306,9 @@ fn publishing_cached_state_from_an_older_release_warns_about_missing_dependencie
     let web = web_repository(SUBNET, "");
     store_state(&web, "live/web", "live/web");
     let path = ".gantrycd/state/live/web.json";
-    // Imitate an older release's file by renaming the fields that list referenced IDs and names.
-    // The checksum has to go too, or the edited file would be rejected as corrupt.
+    // Cached state lists the kinds of information that it contains. Imitate an older release's file
+    // by renaming `mentions` and `plain-names`, which stand for the IDs and names that resources
+    // refer to. The checksum has to go too, or the edited file would be rejected as corrupt.
     let without_checksum = web.read(path).replacen("\"checksum\"", "\"unused\"", 1);
     web.write(
         path,

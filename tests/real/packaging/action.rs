@@ -1,5 +1,6 @@
-//! Tests the GitHub Action by running the steps in `action.yml` on an emulated runner. The action
-//! exits with 1 if it finds a problem, and with 2 if it can't complete the check.
+//! Tests the GitHub Action by running the steps in `action.yml` on an emulated runner, and checks
+//! that its inputs and outputs are documented. The action exits with 1 if it finds a problem, and
+//! with 2 if it can't complete the check. An `Example` is a temporary directory.
 
 use std::fs;
 use std::process::Command;
@@ -36,7 +37,7 @@ fn run<'a>(workspace: &'a Example, inputs: Value, code: i32) -> Job<'a> {
 
 #[test]
 #[ignore = "needs binutils, curl and jq"]
-fn baselined_duplicate_passes_but_a_plan_that_replaces_it_fails_the_job() {
+fn job_passes_with_a_baselined_duplicate_but_fails_if_a_plan_replaces_that_object() {
     let workspace = planned_replacement();
     let job = run(
         &workspace,
@@ -118,6 +119,7 @@ fn incomplete_check_fails_the_job_even_with_fail_on_never() {
             }
         "#},
     );
+    // Each input asks for something unavailable: state, a baseline file, or a refresh.
     for (input, value, message) in [
         ("require-states", "true", "The check is incomplete"),
         ("baseline", "missing.json", "The check is incomplete"),
@@ -151,6 +153,8 @@ fn only_an_archive_with_the_right_checksum_is_installed() {
         assert!(job.log.contains(message), "{}", job.log);
         assert!(!job.environment["PATH"].contains("gantrycd-ls-v"));
     };
+    // `release()` is the directory with the real archive and its checksums. The first three cases
+    // ask for a version that doesn't exist, an invalid version, and the wrong checksum.
     let sums = fs::read_to_string(release().join("SHA256SUMS")).unwrap();
     assert_refused(
         json!({ "version": "0.0.1" }),
@@ -181,7 +185,7 @@ fn only_an_archive_with_the_right_checksum_is_installed() {
 }
 
 #[test]
-fn ci_guide_documents_every_input_and_output() {
+fn ci_guide_documents_every_input_and_output_of_the_action() {
     let (action, page) = (yaml::parse(&read("action.yml")), read("docs/guide/ci.md"));
     for (name, _) in members(&action["inputs"]).chain(members(&action["outputs"])) {
         assert!(page.contains(&format!("`{name}`")), "{name}");

@@ -1,8 +1,9 @@
-//! Tests that the GitHub Action builds the binary from source when there is no release to download.
+//! Tests that the GitHub Action builds the binary from source when there is no release to download,
+//! and when it caches and reuses that build.
 //!
-//! A real build takes minutes, so the tests replace Cargo with a script. The action exits with 0 if
-//! it only installs the binary, with 1 if it also checks the workspace (which has problems), and
-//! with 2 if the installation fails.
+//! A real build takes minutes, so the tests replace Cargo with a script. `runs_cargo` takes the
+//! action's inputs and its expected exit code: 0 if it only installs the binary, 1 if it also
+//! checks the workspace (which has problems), and 2 if the installation fails.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -78,7 +79,8 @@ impl Project {
         job
     }
 
-    /// Returns a job that uses a local copy of the action, as with `uses: ./PATH`.
+    /// Returns a job that uses a local copy of the action, as with `uses: ./PATH`, so there is no
+    /// repository to download a release from.
     fn local_job(&self) -> Job<'_> {
         let mut job = self.job();
         job.context["github"]["action_repository"] = "".into();
@@ -139,6 +141,7 @@ fn cached_binary_is_rebuilt_when_its_sources_change() {
     let runs_cargo = || project.runs_cargo(&mut project.local_job(), install_only(), 0);
     assert!(runs_cargo());
     let [first_key]: [String; 1] = project.cache_keys().try_into().unwrap();
+    // Changing a file that the build doesn't use keeps the cached binary.
     outside.write("action/docs/guide/ci.md", "not an input of the build");
     assert!(!runs_cargo());
     // The pages in `docs/checks` are sources, because the binary embeds them.
@@ -193,7 +196,7 @@ fn build_is_not_cached_if_caching_is_off_or_on_pull_request_target() {
 
 #[test]
 #[ignore = "needs binutils, curl and jq"]
-fn a_failed_build_fails_the_job_and_saves_nothing() {
+fn failed_build_fails_the_job_and_is_not_cached() {
     let project = Project::new();
     let mut job = project.local_job();
     job.environment.insert("BUILD_FAILS".into(), "1".into());

@@ -18,7 +18,7 @@ use crate::packaging::yaml::{items, text};
 
 #[test]
 #[ignore = "needs binutils, curl and jq"]
-fn state_restored_from_the_cache_is_used_only_if_its_backend_confirms_it() {
+fn action_uses_state_from_the_ci_cache_only_after_refreshing_it_from_the_backend() {
     // Stacks `a`, `b` and `c` keep their state in a mock S3 bucket.
     let bucket = StateBucket::start(["a", "b", "c"].map(|key| (key, state(key, 1))).into());
     let (workspace, cache) = (Example::empty(), Example::empty());
@@ -58,7 +58,8 @@ fn state_restored_from_the_cache_is_used_only_if_its_backend_confirms_it() {
     run("push", private, json!({ "require-states": "true" }), 2);
     assert!(!workspace.path(".gantrycd/state").exists());
 
-    // Now `b` can't be fetched and `c` is deleted, so only the state of `a` may remain.
+    // Give `b` a backend without an address, so that its state can't be fetched, and delete `c`.
+    // Only the state of `a` may remain, both in the workspace and in the cache.
     workspace.write(
         "b/main.tf",
         indoc! {r#"
@@ -138,7 +139,7 @@ fn assert_cache_use(job: &Job, is_warm: bool) {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn github_workflows_reuse_the_cache_of_a_push_in_a_pull_request() {
+fn github_pull_request_job_reuses_the_cache_saved_by_a_push() {
     let repository = repository_with_old_findings();
     // Each job downloads this module again, including the file `name` that it reads. That must not
     // invalidate the cache.
@@ -153,7 +154,9 @@ fn github_workflows_reuse_the_cache_of_a_push_in_a_pull_request() {
         repository.files.write(&path, &call);
     }
     commit_edit(&repository);
-    // Workflows are named by their heading in the manual.
+    // Each case runs the `check` job of one workflow for a push, and then a job of a second
+    // workflow for a pull request. Workflows are named by their heading in the manual. `code` is
+    // the exit code of both jobs, and `cache_entries` is how many entries they save in total.
     for (push_workflow, code, pull_request_workflow, pull_request_job, cache_entries) in [
         (FIRST_WORKFLOW, 0, FIRST_WORKFLOW, "check", 2),
         (STATE_WORKFLOW, 0, STATE_WORKFLOW, "check", 2),
@@ -170,6 +173,7 @@ fn github_workflows_reuse_the_cache_of_a_push_in_a_pull_request() {
             let workflow = recipe(heading);
             let runs_on_event = workflow["on"] == event || workflow["on"].get(event).is_some();
             assert!(runs_on_event);
+            // The commit is harmless, and only the pull request should find a warm cache.
             let mut job = next_job(&repository, true);
             job.skip_installation();
             job.cache = Some(cache.root().to_owned());
@@ -202,8 +206,8 @@ fn gitlab_merge_request_reuses_the_cache_of_the_default_branch() {
     assert!(text(&recipe["rules"][0]["if"]).contains("merge_request_event"));
     assert!(text(&recipe["rules"][1]["if"]).contains("$CI_DEFAULT_BRANCH"));
     let cache = &recipe["cache"];
-    // The default branch has no merge request number, so its key is the rest. Merge requests must
-    // fall back to that key.
+    // The cache key ends with the merge request's number, which is empty on the default branch.
+    // Merge requests must fall back to the default branch's key.
     let default_key = text(&cache["key"]).strip_suffix("$CI_MERGE_REQUEST_IID");
     assert_eq!(default_key, Some(text(&cache["fallback_keys"][0])));
     assert_eq!(cache["when"], "always");
@@ -211,6 +215,7 @@ fn gitlab_merge_request_reuses_the_cache_of_the_default_branch() {
     let step = json!({ "run": format!("{script} --stats"), "env": recipe["variables"] });
     let directory = repository.files.path(text(&cache["paths"][0]));
 
+    // A harmless push to the default branch starts with a cold cache, and fills it.
     let mut push = next_job(&repository, true);
     assert_eq!(push.run_script(&step), 0, "{}", push.log);
     assert_cache_use(&push, false);

@@ -1,10 +1,13 @@
-//! Lints this repository's workflows and dependencies, and runs the CI recipes from the manual on
-//! an emulated runner. A recipe is the workflow or job below a heading, such as "GitLab".
+//! Runs the CI recipes from the manual on an emulated runner. A recipe is the workflow or job below
+//! a heading, such as "GitLab". The first three tests instead run linters on this repository's
+//! workflows and dependencies.
 //!
 //! Most tests use a [`Repository`] in which stack `live/reader` reads the output `queue` of
-//! `live/web`. They check that a recipe passes a harmless change, but fails if `live/web` removes
-//! that output, which emptying `live/web/main.tf` does. A job exits with 1 if it finds a problem,
-//! and with 2 if it can't complete the check.
+//! `live/web`. A recipe must pass a harmless change, but fail if `live/web` removes that output,
+//! for example by emptying `live/web/main.tf`. The boolean passed to `job_with_binary` and
+//! `assert_job_result` says whether the change is harmless.
+//!
+//! A job exits with 1 if it finds a problem, and with 2 if it can't complete the check.
 
 use std::fs;
 use std::process::Command;
@@ -203,11 +206,13 @@ fn getting_started_guide_produces_a_workflow_that_blocks_a_breaking_change() {
     let (page, _) = pages.split_once("## When the check fails").unwrap();
     let blocks = manual::code_blocks(page).filter(|block| block.language == "sh");
     let blocks = blocks.map(|block| json!({ "run": block.code }));
-    // The shell blocks on the two pages, in order.
+    // The shell blocks on the two pages, in order: print the version, check past commits, set up
+    // the repository, check a local edit, and commit the workflow.
     let [version, history, set_up, try_edit, commit] = &Vec::from_iter(blocks)[..] else {
         panic!("the guide's commands no longer match the ones that this test runs");
     };
-    // Move the backend's `address` line to a file that only `gantrycd-ls init` will discover.
+    // Move the backend's third line, `address = …`, to `backend.hcl`. The guide's `gantrycd-ls
+    // init` has to discover that file and add it to `gantrycd.hcl`.
     let backend = files.read("live/reader/backend.tf");
     let address = backend.lines().nth(2).unwrap();
     files.write("live/reader/backend.tf", backend.replace(address, ""));
@@ -253,7 +258,7 @@ fn getting_started_guide_produces_a_workflow_that_blocks_a_breaking_change() {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn workflows_without_plans_fail_when_a_consumed_output_is_deleted() {
+fn github_workflows_that_run_no_plan_fail_when_a_consumed_output_is_deleted() {
     let repository = Repository::new();
     repository.files.write("live/web/main.tf", "");
     for heading in [FIRST_WORKFLOW, STATE_WORKFLOW, "Code scanning"] {
@@ -266,7 +271,7 @@ fn workflows_without_plans_fail_when_a_consumed_output_is_deleted() {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn action_with_since_finds_a_breaking_change_without_state() {
+fn action_with_the_since_input_finds_a_breaking_change_without_state() {
     let Repository { files, .. } = Repository::new();
     files.write("live/web/main.tf", "");
     let mut job = Job::new(&files);
@@ -460,13 +465,13 @@ fn gitlab_job_finds_a_consumer_that_was_added_on_the_target_branch() {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn merge_queue_run_finds_a_breaking_change_before_the_last_commit() {
+fn merge_queue_run_finds_a_breaking_change_that_is_not_in_the_last_commit() {
     assert_checks_merge_queue(&recipe(FIRST_WORKFLOW));
     assert_checks_merge_queue(&recipe(STATE_WORKFLOW));
 }
 
-/// Runs `workflow` as a merge queue that rebases would. The edit is in the first of two commits, so
-/// comparing with `HEAD^` would miss it.
+/// Runs `workflow` on a rebased branch, as a merge queue does. The edit is in the first of two
+/// commits, so comparing with `HEAD^` would miss it.
 fn assert_checks_merge_queue(workflow: &Value) {
     assert!(workflow["on"].get("merge_group").is_some());
     let steps = &workflow["jobs"]["check"]["steps"];
@@ -576,9 +581,10 @@ fn apply_workflow_applies_an_upstream_stack_before_its_consumer() {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn before_apply_input_fails_the_job_if_another_stack_must_be_applied_first() {
+fn action_with_before_apply_fails_if_another_stack_must_be_applied_first() {
     let files = unapplied_output();
     let plan = json!({ "format_version": "1.2", "planned_values": {}, "resource_changes": [] });
+    // This empty plan only marks `live/reader` as about to be applied.
     files.write("reader.plan", plan.to_string());
     for (before_apply, code) in [("false", 0), ("true", 1)] {
         let mut job = Job::new(&files);
@@ -666,7 +672,7 @@ fn assert_passes_without_default_state(run: impl Fn(&mut Job) -> i32) {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn workflows_without_plans_pass_for_new_stacks_and_named_workspaces() {
+fn github_workflows_that_run_no_plan_pass_for_new_stacks_and_named_workspaces() {
     for heading in [STATE_WORKFLOW, "Code scanning"] {
         let steps = &recipe(heading)["jobs"]["check"]["steps"];
         assert_passes_without_default_state(|job| job.run_steps(steps));

@@ -80,7 +80,7 @@ fn respond(mut stream: &TcpStream, directory: &Path) -> std::io::Result<()> {
 }
 
 #[test]
-fn package_script_rejects_a_wrong_tag_binary_or_argument() {
+fn package_script_rejects_invalid_arguments_and_leaves_no_package_behind() {
     let (out, programs) = (Example::empty(), Example::empty());
     // A fake binary that prints the right version, but does nothing else.
     let script = format!("#!/bin/sh\necho gantrycd-ls {VERSION}\n");

@@ -1,9 +1,10 @@
-//! Tests that the ARN that gantrycd-ls predicts for a new resource matches the one from a recorded
-//! apply of `arn_forms.tf`, which used the real AWS provider and the AWS emulator moto.
+//! Tests the ARNs that gantrycd-ls predicts, for new and for renamed resources, against a recorded
+//! apply of `arn_forms.tf`. That apply used the real AWS provider and the AWS emulator moto, and
+//! must cover every type that isn't listed in [`UNCONFIRMED`].
 //!
 //! Resources with the address `TYPE.partial` have an ARN that can't be predicted in full, for
-//! example because AWS adds a random ID. It still contains the object's name, which includes the
-//! word `Named`.
+//! example because AWS adds a random ID. Their ARN still contains the object's name, and those
+//! names all include the word `Named`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -103,6 +104,7 @@ fn arn_is_predicted_to_change_only_if_the_name_changes() {
     // which would force the replacement of the EKS node group that uses them.
     let resources = RESOURCES.replace("aws_subnet.base[*].id", r#"["subnet-1"]"#);
     let unedited = stack_with_arns(&resources, &arns);
+    // Rename every object that has `Named` in its name.
     let edited = stack_with_arns(&resources.replace("Named", "Other"), &arns);
     let mut wrong = Vec::new();
     for (address, arn) in &arns {
@@ -121,14 +123,15 @@ fn arn_is_predicted_to_change_only_if_the_name_changes() {
 }
 
 #[test]
-fn each_arn_format_is_recorded_or_listed_as_unconfirmed() {
+fn each_arn_format_is_confirmed_by_a_recorded_apply_or_listed_as_unconfirmed() {
     let arns: Arns = terraform::read_recorded(RECORDING);
     let recorded: BTreeSet<_> = arns
         .keys()
         .filter_map(|address| address.split('.').next())
         .collect();
     let mut table = aws_types();
-    // An entry's `id` lists the formats of that type's ARNs.
+    // In the built-in table of AWS types, `id` lists the formats of a type's ARNs. Keep the types
+    // that have a format but no recording.
     table.retain(|name, entry| entry["id"].is_array() && !recorded.contains(&**name));
     assert_eq!(table.into_keys().collect::<Vec<_>>(), UNCONFIRMED);
 }

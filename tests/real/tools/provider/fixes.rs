@@ -1,8 +1,9 @@
-//! Tests that the real plan after a quick fix destroys nothing that another stack manages. Stacks
-//! `a` and `b` start out managing the same objects, and the fixes edit `b`.
+//! Tests two quick fixes with real plans: the one that replaces a duplicate resource with a data
+//! source, and "Keep the object", which stops an edit from destroying it. Stacks `a` and `b` start
+//! out managing the same objects, and the fixes edit `b`.
 //!
 //! To *forget* an object is Terraform's term for removing it from the state without destroying it.
-//! In the strings of files, a `#- path` line starts each file.
+//! Where one string holds several files, each starts with a `#- path` line.
 
 pub mod needed_objects;
 mod surrounding_code;
@@ -101,13 +102,16 @@ pub fn actions(plan: &Json) -> BTreeMap<String, BTreeSet<&str>> {
 
 #[test]
 #[ignore = "needs Terraform, the AWS provider and moto"]
-fn data_source_fix_reads_the_object_that_the_resource_managed_for_every_type() {
+fn quick_fix_that_replaces_a_resource_with_a_data_source_reads_the_same_object_for_every_type() {
     // Resource types behave the same in Terraform and OpenTofu, so one of them is enough.
     let tool = Tool::Terraform;
+    // The built-in table of AWS types has a `data_source` entry for each type that the fix
+    // supports.
     let mut table = aws_types();
     table.retain(|_, entry| entry["data_source"].is_object());
-    // Refer to every attribute that our table lists, so that Terraform verifies that the data
-    // source has it.
+    // Add a local value per type that refers to every attribute in that entry, such as
+    // `aws_sns_topic.this.arn`. The fix points these references at the data source, so the plan
+    // fails if it lacks one of the attributes.
     let mut files = format!("#- main.tf\n{SHARED_OBJECTS}#- references.tf\n");
     for (name, entry) in &table {
         // These resources use `for_each` or `count`.
@@ -175,12 +179,13 @@ fn data_source_fix_reads_the_object_that_the_resource_managed_for_every_type() {
 
 #[test]
 #[ignore = "needs OpenTofu, Terraform, the AWS provider and moto"]
-fn plan_destroys_nothing_after_the_keep_the_object_fixes() {
+fn real_plan_destroys_no_shared_object_after_applying_the_quick_fixes_that_keep_it() {
     with_each_tool(keep_destroyed_objects);
 }
 
-/// Edits `b` so that it would destroy all nine shared objects, in the ways that the resource names
-/// describe, and then applies the "Keep the object" fixes.
+/// Edits `b` so that it would destroy all nine shared objects, and then applies the "Keep the
+/// object" fixes. The resource and module names say what the edit does to each: `deleted` is
+/// deleted, `counted` gets `count = 0`, and so on.
 fn keep_destroyed_objects(tool: Tool) {
     let before = indoc! {r#"
         #- main.tf
@@ -233,7 +238,7 @@ fn keep_destroyed_objects(tool: Tool) {
     // OpenTofu forgets an object whose `removed` block doesn't set `destroy`, while Terraform
     // destroys it.
     let destroyed = if tool == Tool::OpenTofu { 8 } else { 9 };
-    // The first entry is the creation of `new_label`.
+    // Entry 0 is the creation of `new_label`, and entry 1 counts the deletions.
     assert_eq!(count_actions()[1], format!(r#"{destroyed} ["delete"]"#));
     // The fix for the bucket also offers to keep one related resource, its public access block.
     assert!(

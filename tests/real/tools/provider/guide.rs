@@ -40,13 +40,13 @@ fn steps_to_resolve_a_duplicate_work_as_written() {
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
-fn steps_to_resolve_a_duplicate_of_one_instance_keep_the_object() {
+fn steps_to_resolve_a_duplicate_of_one_resource_instance_do_not_destroy_the_object() {
     assert_owner_is_unharmed("One instance of a block", "live/orders");
 }
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
-fn steps_to_resolve_a_duplicate_in_a_shared_module_keep_the_object() {
+fn steps_to_resolve_a_duplicate_in_a_shared_module_do_not_destroy_the_object() {
     assert_owner_is_unharmed("Inside a shared module", "live/api");
 }
 
@@ -60,7 +60,7 @@ fn steps_to_resolve_a_duplicate_between_workspaces_work_as_written() {
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
-fn steps_to_use_a_separate_emulator_per_stack_work_as_written() {
+fn steps_to_keep_cloud_emulators_apart_with_realm_tags_work_as_written() {
     follow(&read_page("keep-emulators-apart"), TWO_ACCOUNTS);
 }
 

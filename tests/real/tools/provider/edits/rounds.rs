@@ -164,6 +164,7 @@ fn replacements() -> Vec<Edit> {
         Edit::new("encryption")
             .replace("AES256", "KMS")
             .expect(Destroys, "aws_ecr_repository.api"),
+        // This changes the `terraform_data` in the launch template's `replace_triggered_by`.
         Edit::new("replace-triggered-by")
             .replace("first release", "second release")
             .expect(Destroys, "aws_launch_template.web"),
@@ -237,6 +238,7 @@ fn edits_with_readers() -> Vec<Edit> {
 /// Edits that destroy nothing.
 fn harmless_edits() -> Vec<Edit> {
     vec![
+        // This renames the user pool `customers` to `users`, with a `moved` block.
         Edit::new("moved")
             .replace(r#""customers" {"#, r#""users" {"#)
             .append(indoc! {"
@@ -259,6 +261,7 @@ fn harmless_edits() -> Vec<Edit> {
             .delete("aws_cloudwatch_log_group.audit")
             .expect(Resolves, "aws_cloudwatch_log_group.audit"),
         Edit::new("tags").replace(r#""alerts" {"#, "\"alerts\" {\ntags = { Team = \"shop\" }"),
+        // This changes the schedule of an event rule.
         Edit::new("update-in-place").replace("1 day", "2 days"),
         // This resource lists `name` in `ignore_changes`.
         Edit::new("ignored-new-name").replace(r#"= "approve""#, r#"= "confirm""#),

@@ -44,13 +44,13 @@ pub struct Recording {
 
 #[test]
 #[ignore = "slow"]
-fn terraform_destroys_no_needed_object_after_the_quick_fixes() {
+fn terraform_destroys_nothing_that_another_stack_needs_after_the_quick_fixes() {
     compare_with_recording(Tool::Terraform);
 }
 
 #[test]
 #[ignore = "slow"]
-fn opentofu_destroys_no_needed_object_after_the_quick_fixes() {
+fn opentofu_destroys_nothing_that_another_stack_needs_after_the_quick_fixes() {
     compare_with_recording(Tool::OpenTofu);
 }
 
@@ -69,12 +69,13 @@ pub fn unedited_workspace(tool: Tool) -> Example {
 /// Resolves every breaking change, and returns the contents of every file. It first makes the edits
 /// that are left to the user, and then applies quick fixes one at a time.
 pub fn fix_all_harm(workspace: &Example) -> BTreeMap<String, String> {
-    // No fix can detect this renamed output, because output values aren't stored and the two names
-    // are unrelated. Update its consumer as the user would.
+    // The edit renames the output `old_name` of `a` to `new_name`. No fix can detect that, because
+    // output values aren't stored and the two names are unrelated. Update its consumer as the user
+    // would.
     let reader = workspace.read("b/main.tf");
     workspace.write("b/main.tf", reader.replace("old_name", "new_name"));
-    // Change the renamed objects back by hand. No fix does that, because only the user knows that
-    // the new name hasn't been applied yet.
+    // The edit also changes the cloud names of several objects. Restore each quoted name by hand.
+    // No fix does that, because only the user knows that the new name hasn't been applied yet.
     for (file, edited_name, applied_name) in [
         ("a/terraform.tfvars", "/edited", "/from-tfvars"),
         ("a/names.tf", "store", "shop"),

@@ -55,7 +55,8 @@ fn plan_after_quick_fixes_succeeds_and_replaces_nothing() {
         Tool::OpenTofu,
         &format!("#- main.tf{MAIN}{DELETED}\n"),
     );
-    // The edit also renames `second` to `third` without a `moved` block.
+    // Besides dropping `DELETED` and appending `ADDED`, the edit renames `second` to `third`. The
+    // existing `moved` block now leads from `first` to `third`, so nothing moves `second`.
     workspace.write("b/main.tf", MAIN.replace("second", "third") + ADDED);
 
     for (title, count) in [
