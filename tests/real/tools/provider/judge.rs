@@ -1,10 +1,13 @@
-//! A differential test that generates changes across stacks, and compares our findings with what
+//! A differential test that generates changes to a few stacks, and compares our findings with what
 //! breaks in the real Terraform, OpenTofu and Terragrunt.
 //!
-//! A *seed* such as `outputs-17` names a family of changes and a number, and always generates the
-//! same case. The real runs are recorded, and gantrycd-ls must then satisfy several invariants on
-//! each case, such as naming every stack that broke. See `judge/README.md` for the method and
-//! commands.
+//! A *case* is one such change, with the files before and after it. It is generated from a *seed*
+//! such as `outputs-17`, which names a family of changes (here, edits to outputs) and seeds the
+//! random generator.
+//!
+//! What each case really breaks is recorded once. To *judge* a case is to run gantrycd-ls on it and
+//! check several invariants, for example that the findings name every stack that broke. See
+//! `judge/README.md` for the method and commands.
 
 mod answer;
 pub mod case;
@@ -86,8 +89,8 @@ pub fn replayed_cases() -> Vec<Case> {
     generate(REPLAYED_SEEDS).into_iter().chain(files).collect()
 }
 
-/// Prints the totals and the wrong results. Returns one `CASE: INVARIANT…` line for each case that
-/// violates an invariant.
+/// Prints the number of cases for each family and verdict, and the details of each violation.
+/// Returns one `CASE: INVARIANT…` line for each case that violates an invariant.
 pub fn report(recordings: &[Recording], judgements: &[Judgement]) -> String {
     let mut totals: BTreeMap<&str, BTreeMap<Verdict, usize>> = BTreeMap::new();
     let mut wrong = String::new();
@@ -138,7 +141,7 @@ fn findings_name_the_stacks_that_generated_changes_really_broke() {
 
 #[test]
 #[ignore = "needs OpenTofu, Terraform, Terragrunt, the AWS provider and moto"]
-fn real_tools_break_the_same_stacks_as_in_the_recording() {
+fn rerunning_generated_changes_with_the_real_tools_breaks_the_same_stacks_as_recorded() {
     require_programs();
     let recordings: Vec<Recording> = packed::read_recording(RECORDING);
     for live in record(&generate(LIVE_SEEDS)) {
@@ -152,7 +155,7 @@ fn real_tools_break_the_same_stacks_as_in_the_recording() {
 }
 
 #[test]
-fn generated_case_round_trips_through_its_file_format() {
+fn generated_test_case_is_unchanged_after_being_written_to_text_and_parsed_back() {
     for case in generate(LIVE_SEEDS) {
         assert!(Case::parse(&case.name, &case.to_string()) == case, "{case}");
     }

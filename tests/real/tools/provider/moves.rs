@@ -45,6 +45,7 @@ const CONTENTS: &str = indoc! {r#"
 fn splitting_a_stack_keeps_its_objects_and_their_data() {
     let tool = Tool::OpenTofu;
     let imported_types = split_stack(&Cloud::start(tool), tool, FEW_TYPES);
+    // The table, the bucket and the topics.
     assert_eq!(imported_types.len(), 3);
 }
 
@@ -57,7 +58,8 @@ pub fn split_stack(aws: &Cloud, tool: Tool, blocks: &str) -> BTreeSet<String> {
     aws.apply(contents.root());
     let before = list_objects(&repository);
 
-    // Moving only the file is reported in both stacks, until the move is finished.
+    // Just moving the file leaves an unfinished move in both stacks, so `check` exits with 1 until
+    // `finish-move` has run.
     let [old, new] = ["legacy/moving.tf", "platform/moving.tf"].map(|it| repository.path(it));
     fs::rename(old, new).unwrap();
     aws.run(&repository.path("platform"), &["get"]);
@@ -81,7 +83,7 @@ pub fn split_stack(aws: &Cloud, tool: Tool, blocks: &str) -> BTreeSet<String> {
     assert_eq!(list_objects(&repository), before);
     assert_eq!(managed_objects(&read_state(&repository, "legacy")).len(), 1);
     run(&repository, "check --fail-on=information", 0);
-    // If the table item or the file had been lost, this plan would recreate it.
+    // If the table item or the S3 object had been lost, this plan would have changes and fail.
     aws.run(contents.root(), &["plan", "-detailed-exitcode"]);
     imported
 }
@@ -157,7 +159,7 @@ fn list_objects(workspace: &Example) -> BTreeMap<String, String> {
     objects
 }
 
-/// Runs gantrycd-ls, asserts its exit code, and returns its standard output.
+/// Runs gantrycd-ls, asserts that it exits with `exit_code`, and returns its standard output.
 #[track_caller]
 fn run(workspace: &Example, arguments: &str, exit_code: i32) -> String {
     let mut command = test_editor::server();

@@ -1,7 +1,21 @@
-//! Tests edits to a realistic organization of six stacks built from public modules. `check` should
-//! report the harmful edits and pass the legitimate ones. Each edit is listed in
-//! `organization/edits` with the stacks that it harms and the findings to expect, which are
-//! model-labelled.
+//! Tests `check` and `affected --order` on edits to a realistic organization of six stacks built
+//! from public modules. `check` should report the edits that harm another stack and pass the
+//! legitimate ones, and `affected --order` should recommend an apply order that works.
+//!
+//! The edits and their model-labelled results are listed in `organization/edits`. For example:
+//!
+//! ```text
+//! == bucket-label
+//! edit data
+//! - module "uploads"
+//! + module "files"
+//! harms web
+//! proof loses module.uploads.aws_s3_bucket.this[0] arn
+//! finds warning breaks-reader web
+//! ```
+//!
+//! Renaming this module call in stack `data` harms stack `web`. The real plan must prove that by
+//! deleting the bucket whose ARN `web` uses, and `check` must report a `breaks-reader` warning.
 //!
 //! The modules come from <https://github.com/terraform-aws-modules> (Apache-2.0), at the versions
 //! named in `organization/live`. The real plans and applies take minutes, so they are recorded with
@@ -41,8 +55,9 @@ pub static RECORDING: LazyLock<Recording> =
 
 #[test]
 #[ignore = "slow"]
-fn harmful_edits_are_reported_and_legitimate_ones_pass() {
+fn edits_that_break_another_stack_are_reported_and_harmless_edits_pass() {
     let unedited = restore_unedited();
+    // Check without an edited stack, plans or options.
     let findings_before_any_edit = unedited.check("", [], &[]);
     assert_eq!(findings_before_any_edit, BTreeSet::new());
     let files = [HARMFUL_INPUTS, HARMFUL_OTHERS, LEGITIMATE];
@@ -102,6 +117,7 @@ fn judge_planned_edit(edit: &Edit, checker: &Checker) -> Vec<String> {
     export_case(name, &base, checker, case);
     let edited_stack = &edit.stacks[0].stack;
     let findings = checker.check(edited_stack, &case.plans, &[]);
+    // `victims` are the stacks on the edit's `harms` line.
     let is_legitimate = edit.victims.is_empty();
     if is_legitimate {
         assert_eq!(case.plans.len(), edit.stacks.len(), "{name}: a plan fails");
@@ -140,8 +156,9 @@ fn judge_applied_edit(edit: &Edit, checker: &mut Checker) -> Vec<String> {
         if order != edit.order {
             mistakes.push(format!("{name}: the order is {order:?}"));
         }
-        // Applying the last stack first must be an error that names the stack to wait for. If its
-        // plan already fails at this point, it can't be applied too early.
+        // Applying the last stack first must be an error that names the stack to wait for, as in
+        // `error CODE STACK`. If the last stack has no plan, because planning it already fails at
+        // this point, it can't be applied too early.
         if let Some(plan) = case.plans.get(last) {
             let findings = checker.check_before_apply(last, plan);
             let must_wait = |it: &String| it.starts_with("error") && it.ends_with(first);

@@ -1,8 +1,10 @@
 //! Tests that gantrycd-ls predicts which edits force an Azure or Google Cloud resource to be
 //! replaced.
 //!
-//! A provider's `Catalog` contains small stacks, each with a list of edits, and its `Recording`
-//! says what the real plan replaces after each edit. See `replacements/README.md` for the method.
+//! Each provider has a [`Catalog`] of small stacks, each with a list of edits, such as renaming a
+//! topic. Its [`Recording`] says which resources the real plan replaces after each edit, and a
+//! [`Prediction`] is what `gantrycd-ls explain` says about one resource after one edit. See
+//! `replacements/README.md` for the method.
 
 mod prediction;
 pub mod recording;
@@ -39,8 +41,8 @@ enum Verdict {
 impl Verdict {
     fn new(is_replaced: bool, prediction: &Prediction) -> Self {
         let action = match text(&prediction.planned["action"]) {
-            // With a `deletion_policy` that keeps the old object, `explain` calls a replacement
-            // `forget`.
+            // If a `deletion_policy` keeps the old object, `explain` reports a replacement as the
+            // action `forget`.
             "forget" if prediction.planned["why"] == "replaced" => "replace",
             action => action,
         };
@@ -66,10 +68,10 @@ fn google_cloud_replacements_are_predicted_without_false_positives() {
     assert_predictions("google");
 }
 
-/// Checks the test data itself, which is only meaningful if the unedited stacks replace nothing,
-/// and plenty of edits do and don't force replacement.
+/// The predictions only prove something if the unedited stacks replace nothing, and if both kinds
+/// of edit are common.
 #[test]
-fn about_half_of_the_recorded_edits_force_replacement() {
+fn test_data_has_about_as_many_edits_that_force_replacement_as_edits_that_do_not() {
     for catalog in PROVIDERS.map(Catalog::read) {
         let recording = Recording::read(&catalog);
         let (mut edits, mut replacing_edits) = (0, 0);

@@ -1,9 +1,12 @@
-//! Tests that each Kubernetes, Helm, Vault and PostgreSQL rule that claims to be confirmed by a
-//! real run (`"evidence": "run"`) is backed by a recording that shows its effect.
+//! Tests that each built-in Kubernetes, Helm, Vault and PostgreSQL rule that is marked as confirmed
+//! by a real run (`"evidence": "run"`) is backed by a recording that shows its effect.
 //!
-//! A *rule* in a provider's JSON file says how resources of a type can conflict, as described in
-//! `docs/contributing/provider-file-format.md`. In each *recording*, stacks `a` and `b` were
-//! applied to a real server, and then `a` was edited. Its `verdicts` list the resources that broke.
+//! A *rule* says how resources of a `type` can conflict with another stack. Its `role` is the kind
+//! of conflict, and its `effect` is what then happens. For example, the role `slot` with the effect
+//! `fails` means that the object's name must be unique, so creating a second one fails.
+//!
+//! In each *recording*, stacks `a` and `b` were applied to a real server, and then `a` was edited.
+//! Its `verdicts` list the resources that broke.
 
 use std::slice;
 
@@ -20,7 +23,7 @@ const PROVIDER_FILES: [&str; 5] = [
 ];
 
 #[test]
-fn each_rule_marked_as_confirmed_has_a_recording_of_its_effect() {
+fn each_conflict_rule_marked_as_confirmed_has_a_real_server_recording_of_its_effect() {
     let files = PROVIDER_FILES.map(|text| serde_json::from_str::<Json>(text).unwrap());
     let rules = files.iter().flat_map(|file| elements(&file["rules"]));
     let mut unproven = Vec::new();
@@ -52,7 +55,8 @@ fn each_rule_marked_as_confirmed_has_a_recording_of_its_effect() {
 
 /// Whether `recording` shows the effect that `rule` describes for `resource_type`.
 fn shows_effect(recording: &Recording, rule: &Json, resource_type: &str) -> bool {
-    // Verdicts are keyed by `STACK ADDRESS`, such as `b data.vault_policy.x`.
+    // Returns how a resource of this type broke, if one did. Verdicts are keyed by `STACK ADDRESS`,
+    // such as `b data.vault_policy.x`, so `prefix` is everything before the type.
     let verdict = |prefix| {
         let start = format!("{prefix}{resource_type}.");
         let mut verdicts = recording.verdicts.iter();
@@ -61,6 +65,7 @@ fn shows_effect(recording: &Recording, rule: &Json, resource_type: &str) -> bool
     let broke_in_a = verdict("a ").is_some();
     let broke_in_b = verdict("b ").is_some();
     let data_source_in_b = verdict("b data.");
+    // Whether `a` plans this action for a resource of this type, and any resource broke.
     let breaks_something = |action| {
         !recording.verdicts.is_empty()
             && plan_has_actions(recording, resource_type, &json!([action]))

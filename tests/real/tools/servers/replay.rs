@@ -1,9 +1,12 @@
-//! Tests that gantrycd-ls reports exactly the resources that broke in the recorded scenarios. In
-//! each scenario, stacks `a` and `b` were applied to a real Kubernetes, Vault or PostgreSQL server,
-//! and then `a` was edited. A resource *broke* if applying it in `a` failed, or if the next plan
-//! for `b` failed on it or changed it.
+//! Tests that gantrycd-ls reports exactly the resources that broke in the recorded scenarios, and
+//! that it doesn't store their secrets.
 //!
-//! The tests put all scenarios into one workspace, with their states from before the edit.
+//! In each scenario, stacks `a` and `b` were applied to a real Kubernetes, Vault or PostgreSQL
+//! server, and then `a` was edited. A resource *broke* if applying it in `a` failed, or if the next
+//! plan for `b` failed on it or changed it.
+//!
+//! The tests put all scenarios into one workspace, with their states from before the edit. Each has
+//! a directory named after its ID, such as `vault-same-name`.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -32,13 +35,13 @@ struct ReplayWorkspace {
 
 #[test]
 #[ignore = "slow"]
-fn check_without_plans_reports_exactly_the_resources_that_broke() {
+fn check_without_plans_reports_exactly_the_resources_that_broke_on_a_real_server() {
     let workspace = ReplayWorkspace::edited();
     assert_same_resources(&workspace.check(&[]), &resources_that_broke());
 }
 
 #[test]
-fn check_with_plans_reports_exactly_the_resources_that_broke() {
+fn check_with_plans_reports_exactly_the_resources_that_broke_on_a_real_server() {
     let workspace = ReplayWorkspace::edited();
     let mut arguments = Vec::new();
     for (scenario, recording) in &*RECORDED {
@@ -54,12 +57,12 @@ fn check_with_plans_reports_exactly_the_resources_that_broke() {
 }
 
 #[test]
-fn unchanged_stacks_have_no_finding() {
+fn stacks_that_were_applied_to_a_real_server_and_not_edited_have_no_conflicts() {
     assert_same_resources(&ReplayWorkspace::applied().check(&[]), &BTreeSet::new());
 }
 
 #[test]
-fn stacks_declared_to_use_different_servers_do_not_conflict() {
+fn stacks_do_not_conflict_if_gantrycd_hcl_assigns_them_to_different_servers() {
     let workspace = ReplayWorkspace::edited();
     // In every scenario, put `a` on server 1 and `b` on server 2.
     workspace.declare_servers(|_| [1, 2]);
@@ -80,6 +83,7 @@ fn secrets_are_not_written_to_cached_state_or_the_analysis_cache() {
             workspace.files.read(&state).contains(SECRET_MARKER),
             "{state}"
         );
+        // Switch to a remote backend, so that the cached copy is the only state.
         let backend = indoc! {r#"
             terraform {
               backend "http" {}
@@ -124,7 +128,9 @@ fn search(path: &Path, text: &str) -> Vec<String> {
 /// Returns each resource that broke in the real runs, as `ID/STACK ADDRESS`.
 fn resources_that_broke() -> BTreeSet<String> {
     let resources = RECORDED.iter().flat_map(|(scenario, recording)| {
-        // A create that fails in `a` can also change the object in `b`. One finding covers both.
+        // `verdicts` is keyed by `STACK ADDRESS`. If the same address broke in both stacks, keep
+        // only the entry for `a`: its failed create also changed `b`'s object, and one finding
+        // covers both.
         let fails_in_a = |address| recording.verdicts.contains_key(&format!("a {address}"));
         let resources = recording.verdicts.keys();
         let resources = resources.filter(move |it| !it.strip_prefix("b ").is_some_and(fails_in_a));
@@ -133,8 +139,10 @@ fn resources_that_broke() -> BTreeSet<String> {
     resources.collect()
 }
 
-/// Returns the resources that a finding says will break, as `ID/STACK ADDRESS`. These are the
-/// related resources in `b`, or the finding's own resource if there are none or its apply fails.
+/// Returns the resources that a finding says will break, as `ID/STACK ADDRESS`.
+///
+/// These are usually the resources in `b` that its related locations point to. If there are none,
+/// or if the finding says that the apply fails, it is the resource that the finding is reported on.
 fn resources_said_to_break(finding: &Json) -> Vec<String> {
     let [stack, address] = ["stack", "address"].map(|it| finding[it].as_str().unwrap_or_default());
     let stack_b = stack.replace("/a", "/b");
@@ -186,8 +194,8 @@ impl ReplayWorkspace {
         workspace
     }
 
-    /// Declares in `gantrycd.hcl` which server each stack uses. `numbers` returns an arbitrary
-    /// number for the servers of `a` and `b`, which are the same server if the numbers are equal.
+    /// Declares in `gantrycd.hcl` which server each stack uses. `numbers` returns a server number
+    /// for `a` and for `b`, such as its port. Equal numbers mean the same server.
     fn declare_servers(&self, numbers: impl Fn(&Recording) -> [u16; 2]) {
         let mut settings = String::new();
         for (scenario, recording) in &*RECORDED {

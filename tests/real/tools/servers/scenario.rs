@@ -3,8 +3,14 @@
 //!
 //! Each `.txt` file in this folder consists of sections that start with `#- NAME`. The section
 //! `scenarios` is a table with the columns `name | stack a | stack b | stack a after the edit`. The
-//! other sections are pieces of HCL, which the table's cells refer to by name. See `README.md` for
-//! details.
+//! other sections are pieces of HCL, which the table's cells refer to by name. For example:
+//!
+//! ```text
+//! same-name | parents | objects | parents objects
+//! ```
+//!
+//! Here, stack `a` starts with the HCL in `parents`, and the edit adds the HCL in `objects`, which
+//! stack `b` already has.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;

@@ -1,9 +1,12 @@
 //! Compares our expression evaluator with recorded results of `terraform console`.
 //!
 //! Whenever we know a value, Terraform must produce the same one, and only a few values that
-//! Terraform knows may be unknown to us. The expressions come from the text files in `expressions/`
-//! and from a random generator. They are evaluated in the module `main.tf.txt`, whose variable
-//! `unset` has no value and is therefore unknown.
+//! Terraform knows may be unknown to us. The expressions come from a random generator and from the
+//! text files in `expressions/`, which have one per line, such as `"1" + 2` or `ceil(-1.2)`.
+//!
+//! They are evaluated in the module `main.tf.txt`, whose variable `unset` has no value and is
+//! therefore unknown. In the code, `ours` is our [`Answer`] (a value, unknown or an error) and
+//! `theirs` is Terraform's.
 
 mod console;
 mod grammar;
@@ -92,6 +95,7 @@ impl Scope for Module {
             }
             _ => return None,
         };
+        // A reference such as `var.a.b` consumes only the name `a`.
         let names_used = 1;
         Some(ResolvedReference::new(value, names_used))
     }
@@ -268,7 +272,7 @@ fn yaml_is_decoded_as_in_terraform() {
 /// The analysis doesn't know `var.unset`, so any result it produces must hold for every value that
 /// Terraform is given for it.
 #[test]
-fn result_computed_from_an_unknown_variable_holds_for_every_value_it_could_have() {
+fn result_known_despite_an_unknown_variable_matches_terraform_for_any_value_of_it() {
     let main = read_main_tf();
     let module = Module::read(&main);
     let mut expressions: Vec<String> = listed_expressions();
@@ -286,6 +290,8 @@ fn result_computed_from_an_unknown_variable_holds_for_every_value_it_could_have(
         "{ a = { b = 1 } }",
         "true",
     ];
+    // Terraform evaluates the expressions once per value, with that value as the variable's
+    // default.
     let answers = terraform::recorded("unknown_variable", || {
         VALUES.map(|value| {
             let variable = formatdoc! {r#"
@@ -314,7 +320,9 @@ fn result_computed_from_an_unknown_variable_holds_for_every_value_it_could_have(
 /// isn't taken can affect the result. Terraform is given values of several types for `var.unset`,
 /// and our result must be unknown exactly when its results differ.
 #[test]
-fn conditional_is_unknown_only_if_the_type_of_its_untaken_branch_matters() {
+fn conditional_expression_is_unknown_only_if_the_type_of_its_untaken_branch_affects_the_result() {
+    // We must evaluate the first part of the file, such as `false ? var.unset + 1 : 3`. The second
+    // part, such as `[false ? var.unset : true]`, must stay unknown to us.
     let text = include_str!("expressions/untaken.txt");
     let (known, unknown) = text
         .split_once("# The type of `var.unset` decides these.\n")
@@ -332,6 +340,7 @@ fn conditional_is_unknown_only_if_the_type_of_its_untaken_branch_matters() {
         "[]",
         r#"{ a = "x" }"#,
     ];
+    // Terraform evaluates the expressions once per value, with a local in place of `var.unset`.
     let answers = terraform::recorded("untaken_branches", || {
         values.map(|value| {
             let main = formatdoc! {"

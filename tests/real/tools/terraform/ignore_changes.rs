@@ -140,6 +140,7 @@ fn predict_realms() -> Vec<Option<String>> {
     let snapshot = analyze(root, ".");
     let stack = snapshot.stacks.plan_at(0);
     let mut realms = vec![None; cases().len()];
+    // Each row is a resource instance, whose name `rINDEX` identifies its case.
     for (row, instance) in stack.rows.unpack_all().iter_enumerated() {
         let outcome = snapshot.planned_outcome(RowRef {
             stack: stack.id,
@@ -159,7 +160,7 @@ fn predict_realms() -> Vec<Option<String>> {
 }
 
 #[test]
-fn ignored_tags_keep_their_value_as_in_terraform() {
+fn tags_listed_in_ignore_changes_keep_their_old_value_as_in_terraform() {
     let theirs = terraform::recorded("ignore_changes", plan_realms);
     let ours = predict_realms();
     assert_eq!(ours.len(), theirs.len());

@@ -42,8 +42,8 @@ fn import_blocks_resolve_to_the_same_addresses_and_ids_as_in_terraform() {
     .unwrap();
     let snapshot = analyze(directory.path(), ".");
     let stack = snapshot.stacks.plan_at(0);
-    // For a resource that is being imported, the identity that it claims after the apply has the
-    // import's ID.
+    // Each row is a resource instance. `planned_claim` is its identity after the next apply, which
+    // for an imported resource has the import's ID.
     let imported = stack
         .rows
         .unpack_all()

@@ -1,14 +1,22 @@
 //! Tests that removing or changing an output of stack `a` is reported if a downstream stack uses it
 //! indirectly, for example through `merge`.
 //!
-//! Each line of `indirect_reads.txt` describes one downstream stack, or *reader*:
+//! Each line of `indirect_reads.txt` describes one downstream stack, or *reader*, as `PLAN
+//! EXPECTED: HCL`. `ALL` stands for the object with all outputs of `a`:
 //!
 //! ```text
 //! fails vpc: locals { x = merge(ALL, { z = 1 }).vpc }
+//! works quiet: locals { x = merge(ALL, { z = 1 }).other }
 //! ```
 //!
-//! This says that the reader's real plan fails after the change, and that `check` must report the
-//! output `vpc`. Record the real plans with `cargo xtask record_the_indirect_reads`.
+//! `PLAN` says whether the reader's real plan `fails` or `works` after the change. `EXPECTED` is
+//! what `check` must report:
+//!
+//! - The affected outputs, such as `vpc,zone`, with `?` after any that only gets a warning.
+//! - `gap`, if there is no finding but the reader's reference is listed as not checked.
+//! - `quiet`, if there is neither.
+//!
+//! Record the real plans with `cargo xtask record_the_indirect_reads`.
 
 use std::process::Command;
 
@@ -66,7 +74,7 @@ pub struct Reader {
     pub name: String,
     /// Whether the stack's real plan fails after the change.
     fails: bool,
-    /// The expected result of [`summarize_check`] after the change.
+    /// What `check` must report after the change.
     expected: &'static str,
     /// The reader's HCL, with these abbreviations:
     ///
@@ -144,11 +152,7 @@ pub fn write_owner(workspace: &Example, outputs: &str) {
     workspace.write("a/main.tf", format!("{BACKEND}{UNCHANGED}{outputs}"));
 }
 
-/// Runs `check`, and summarizes the result as one of:
-///
-/// - The reported outputs, such as `vpc,zone`, with `?` after any that only gets a warning.
-/// - `gap`, if nothing is reported but the reader's reference is listed as not checked.
-/// - `quiet`, if there is neither.
+/// Runs `check`, and summarizes the result in the form of `EXPECTED`.
 fn summarize_check(workspace: &Example) -> String {
     let mut check = Command::new(env!("CARGO_BIN_EXE_gantrycd-ls"));
     check

@@ -184,7 +184,7 @@ impl Comparison {
 }
 
 #[test]
-fn values_in_modules_match_terraform() {
+fn resource_arguments_in_modules_evaluate_to_the_same_values_as_in_terraform() {
     const MODULES: &str = include_str!("modules/modules.txt");
     let theirs = terraform::recorded("modules", || {
         let directory = tempfile::tempdir().unwrap();
@@ -205,7 +205,7 @@ fn values_in_modules_match_terraform() {
 }
 
 #[test]
-fn values_from_variable_files_match_terraform() {
+fn variables_set_in_tfvars_files_evaluate_to_the_same_values_as_in_terraform() {
     const VARIABLES: &str = include_str!("modules/variables.txt");
     let theirs = terraform::recorded("variables", || {
         let directory = tempfile::tempdir().unwrap();
@@ -222,7 +222,7 @@ fn values_from_variable_files_match_terraform() {
 }
 
 #[test]
-fn values_in_each_terraform_workspace_match_terraform() {
+fn resource_arguments_evaluate_as_in_terraform_for_each_terraform_workspace() {
     const WORKSPACE: &str = include_str!("modules/workspace.txt");
     let [default, dev] = terraform::recorded("workspaces", || {
         let directory = tempfile::tempdir().unwrap();

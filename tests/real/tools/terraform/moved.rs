@@ -39,7 +39,7 @@ fn plan_moves() -> BTreeMap<String, Option<String>> {
 }
 
 #[test]
-fn resources_move_to_the_addresses_that_terraform_plans() {
+fn moved_and_removed_blocks_take_resources_to_the_same_addresses_as_in_terraform() {
     let planned_moves = terraform::recorded("moved", plan_moves);
     let directory = tempfile::tempdir().unwrap();
     let root = directory.path();
@@ -53,6 +53,7 @@ fn resources_move_to_the_addresses_that_terraform_plans() {
     let snapshot = analyze(root, ".");
     let stack = snapshot.stacks.plan_at(0);
     let (mut missed_removals, mut wrong) = (Vec::new(), Vec::new());
+    // Each row is a resource instance in the state.
     for (id, instance) in stack.rows.unpack_all().iter_enumerated() {
         let before = stack.address(id).to_string();
         // Our prediction, in the same form as the recording.

@@ -2,8 +2,10 @@
 //! breaks a downstream stack.
 //!
 //! Stack `net` (the *owner*) declares one output per case, and stack `app` (the *reader*) uses each
-//! of them. The test changes all outputs, runs `check`, and then finds out from the reader's real
-//! plan what broke. Throughout the HCL in this file, `'` stands for `"`.
+//! of them. The test changes all outputs and runs `check`, with and without the owner's plan. It
+//! then applies the change, and finds out from the reader's real plan what broke.
+//!
+//! Throughout the HCL in this file, `'` stands for `"`.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -76,6 +78,7 @@ const CASES: &[([&str; 2], &str, Verdict)] = &[
     // A resource without instances never evaluates its arguments.
     (RENAMED_KEY, "count = 0\ninput = OUT.name", Passes),
     (RENAMED_KEY, "count = can(OUT.name) ? 1 : 0\ninput = OUT.name", Passes),
+    // A key that is gone only breaks the usages that ask for it.
     (DROPPED_KEY, "OUT['b']", Breaks),
     (DROPPED_KEY, "OUT['a']", Passes),
     (DROPPED_KEY, "for_each = toset(['a', 'b'])\ninput = OUT[each.key]", Breaks),
@@ -87,6 +90,7 @@ const CASES: &[([&str; 2], &str, Verdict)] = &[
     (RENAMED_NESTED_KEY, "[for entry in OUT : entry.id if can(entry.id)]", Passes),
     (RENAMED_NESTED_KEY, "map(object({ id = string })) <- OUT", Breaks),
     (RENAMED_NESTED_KEY, "map(object({ id = optional(string) })) <- OUT", Passes),
+    // An index fails once the element is gone, or the value is no longer a list.
     (EMPTIED, "OUT[0]", Breaks),
     (EMPTIED, "element(OUT, 0)", Breaks),
     (EMPTIED, "one(OUT)", Passes),
@@ -123,6 +127,7 @@ const CASES: &[([&str; 2], &str, Verdict)] = &[
     // `var.empty` defaults to `{}`, but only the plan shows which value it really has.
     (["{ a = 1 }", "var.empty"], "OUT.a", BreaksSeenOnlyInPlan),
     (["['x']", "var.empty"], "OUT[0]", BreaksSeenOnlyInPlan),
+    // A missing key is found even if other parts of the new value are unknown.
     (WITH_NEW_ID, "OUT.name", Breaks),
     (WITH_NEW_ID, "OUT.id", Passes),
     (WITH_NEW_ID, "for_each = OUT.ids", Passes),
@@ -253,6 +258,7 @@ fn output_shape_change_is_reported_only_if_it_breaks_the_real_downstream_plan() 
         let reported_with_plan = reported_cases(root, &["--plan", "net=net.plan"]);
 
         tool.run(&owner, &["apply", "plan"], &[]);
+        // The real plan must confirm the verdicts, and `check` must match them.
         let broken = &failing_cases(tool, &reader) - &failing_before;
         assert_eq!(
             broken,

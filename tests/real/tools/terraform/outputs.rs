@@ -1,12 +1,13 @@
 //! Tests that `missing-output` is reported exactly for the references that are certain to fail a
 //! real plan.
 //!
-//! In `outputs.txt`, stack `app` refers to outputs of stack `net` in many ways. Each reference uses
-//! a unique output name, whose prefix states the expected result:
+//! In `outputs.txt`, stack `app` refers to missing outputs of stack `net` in many ways. Each
+//! reference uses a unique output name, whose prefix states the expected result:
 //!
-//! - `fails_…` fails the plan, and must be reported.
-//! - `passes_…` doesn't fail the plan, and must not be reported.
-//! - `unproven_…` fails the plan, but isn't reported, because only the outputs' values show that.
+//! - `fails_…` fails the plan, and must be reported: `local.net["fails_index"]`.
+//! - `passes_…` doesn't fail the plan, and must not be reported: `try(local.net.passes_try, 1)`.
+//! - `unproven_…` fails the plan, but isn't reported, because that depends on an output's value:
+//!   `local.net.no ? … : local.net.unproven_unknown` only fails because the output `no` is false.
 
 use std::collections::BTreeSet;
 
@@ -62,7 +63,7 @@ fn plan_errors(tool: Tool) -> BTreeSet<String> {
 /// Validates the prefixes in `outputs.txt`, which the next test relies on.
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn real_plan_fails_on_exactly_the_output_references_marked_as_failing() {
+fn real_plan_fails_on_exactly_the_output_references_that_the_fixture_expects_to_fail() {
     with_each_tool(|tool| {
         assert_eq!(
             plan_errors(tool),
@@ -76,6 +77,7 @@ fn missing_output_is_reported_only_for_references_certain_to_fail() {
     let directory = tempfile::tempdir().unwrap();
     write_files(directory.path(), STACKS);
     let findings = checks::run(&analyze(directory.path(), "app"), &Settings::default());
+    // Extract the name from each title: "Stack `net` has no output named `NAME`".
     let reported = findings.iter().map(|finding| {
         let name = finding
             .text

@@ -54,8 +54,8 @@ fn describe_id(realm: Option<&str>, id: &str) -> String {
 pub fn predictions(snapshot: &Snapshot) -> BTreeMap<String, (String, Action)> {
     let stack = snapshot.stacks.plan_at(0);
     let rows = stack.rows.unpack_all().iter_enumerated();
-    // Skip new resources that are only tracked for overlap checks, since they have no predicted
-    // identity.
+    // Each row is a resource instance. Skip those marked `OnlyKeys`, which are new resources whose
+    // ID we can't predict.
     let rows = rows.filter(|(_, row)| row.change.reason() != Some(PlanReason::OnlyKeys));
     rows.map(|(at, row)| {
         let reason = snapshot
@@ -67,6 +67,7 @@ pub fn predictions(snapshot: &Snapshot) -> BTreeMap<String, (String, Action)> {
             .reason()
             .unwrap();
         let has_unknown_tags = matches!(reason, PlanReason::UnknownTags | PlanReason::IgnoresTags);
+        // An unchanged identity only holds if we know both the action and the tags.
         let identity = match (&row.change.identity_after, row.change.action) {
             (IdentityAfter::Gone, Action::Destroy) => "destroyed".to_owned(),
             (IdentityAfter::Gone, Action::Forget) => "forgotten".to_owned(),
@@ -86,7 +87,7 @@ pub fn predictions(snapshot: &Snapshot) -> BTreeMap<String, (String, Action)> {
 }
 
 #[test]
-fn predicted_identities_match_the_recorded_plans() {
+fn predicted_id_and_realm_of_each_resource_match_the_recorded_terraform_plans() {
     let cases = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/cases/planned");
     let (mut compared, mut wrong) = (0, Vec::new());
     for case in fs::read_dir(cases).unwrap().flatten() {
@@ -100,6 +101,7 @@ fn predicted_identities_match_the_recorded_plans() {
         terraform::write_files(directory.path(), files);
         let snapshot = analyze(directory.path(), ".");
         let mut unmatched = predictions(&snapshot);
+        // `theirs` is the real plan's result, and `ours` is our prediction.
         for (address, mut theirs) in plan.lines().filter_map(|line| line.split_once(' ')) {
             let mut ours = unmatched
                 .remove(address)
@@ -114,7 +116,8 @@ fn predicted_identities_match_the_recorded_plans() {
                 );
                 ours = describe_id(config.unwrap().realm_tag().text(), "unknown");
             }
-            // If we derive an ARN that the plan doesn't know, it must be the listed one.
+            // If we derive an ARN that the plan doesn't know, replace the expected ARN with
+            // `unknown` to match the plan. Any other ARN remains, and fails the comparison.
             let derived = ARN_KNOWN_ONLY_TO_US
                 .iter()
                 .find(|(case, resource, _)| (*case, *resource) == (number, address));

@@ -1,9 +1,9 @@
-//! Tests that each optional argument that forces replacement was either tried in a real import or
-//! is listed in `untried_arguments.txt`. This matters because an import that doesn't read such an
-//! argument back leaves a difference, so that the next apply replaces the object.
+//! Tests that the recorded imports cover each optional argument that forces replacement, unless it
+//! is listed in `untried_arguments.txt`. If an import doesn't read such an argument back from the
+//! cloud, the state differs from the configuration, and the next apply replaces the object.
 //!
-//! This file also defines the format in which those trials are recorded. They ran against the AWS
-//! emulator moto.
+//! A *trial* is a real import, into the AWS emulator moto, that tries one value of one argument.
+//! This file also defines the format in which the trials are recorded.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -61,23 +61,24 @@ pub fn is_within(path: &str, outer: &str) -> bool {
 /// Whether an argument's entry in [`REPLACING_ARGUMENTS`] shows that a resource can omit it. The
 /// entry is a list of flags, and these three describe what happens if the argument or its block is
 /// absent.
-fn is_optional(facts: &Json) -> bool {
-    let mut facts = items(facts).iter().filter_map(Json::as_str);
-    facts.any(|fact| matches!(fact, "removed" | "computed" | "new_block"))
+fn is_optional(flags: &Json) -> bool {
+    let mut flags = items(flags).iter().filter_map(Json::as_str);
+    flags.any(|flag| matches!(flag, "removed" | "computed" | "new_block"))
 }
 
 #[test]
-fn each_optional_force_new_argument_has_an_import_trial_or_is_listed_as_untried() {
+fn each_optional_force_new_argument_was_tried_in_a_real_import_or_is_listed_as_untried() {
     let Effects(effects) = terraform::read_recorded(RECORDING);
+    // Collect each `TYPE.PATH` without a trial. A trial of a nested block covers its arguments.
     let mut untried = BTreeSet::new();
     let types_with_confirmed_import = types_with_evidence(true);
     for resource_type in types_with_confirmed_import {
         let tried = effects.get(&resource_type).into_iter().flatten();
         let tried = Vec::from_iter(tried.map(|(path, _)| path));
         let arguments = REPLACING_ARGUMENTS[&resource_type].as_object();
-        for (path, facts) in arguments.into_iter().flatten() {
+        for (path, flags) in arguments.into_iter().flatten() {
             let is_tried = tried.iter().any(|known| is_within(path, known));
-            if path != "region" && is_optional(facts) && !is_tried {
+            if path != "region" && is_optional(flags) && !is_tried {
                 untried.insert(format!("{resource_type}.{path}"));
             }
         }

@@ -26,8 +26,8 @@ pub enum MoveResult {
     Harmed(String),
 }
 
-/// Results keyed by resource type, and then by a label made of the resource's name and the batch
-/// of resources that it was recorded with.
+/// Results keyed by resource type, and then by a label that tells apart the moved resources of that
+/// type.
 pub type MoveResults = BTreeMap<String, BTreeMap<String, MoveResult>>;
 
 /// Fails if any result is [`MoveResult::Harmed`].
@@ -44,11 +44,11 @@ pub fn assert_no_harm(results: &MoveResults) {
 }
 
 #[test]
-fn finish_move_keeps_the_object_for_every_type_with_a_confirmed_import() {
+fn finish_move_command_keeps_the_cloud_object_for_every_type_known_to_be_importable() {
     let mut results: MoveResults = terraform::read_recorded(RECORDING);
     assert_no_harm(&results);
-    // Other moves may be refused or inconclusive, but each type whose import is marked as confirmed
-    // needs at least one that kept the object.
+    // A move may be refused or inconclusive. But if the built-in tables say that a real import has
+    // confirmed a type, at least one move of that type must have kept its object.
     results.retain(|_, labels| labels.values().any(|result| *result == MoveResult::Kept));
     let mut missing = types_with_evidence(true);
     missing.retain(|resource_type| !results.contains_key(resource_type));

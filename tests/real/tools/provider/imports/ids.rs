@@ -1,7 +1,10 @@
-//! Tests the import ID templates in the built-in provider tables, such as
-//! `{user_pool_id}:{provider_name}`, against a recording of real imports. Each template must
-//! produce the ID that the import accepted, and must be marked as confirmed exactly if it has such
-//! a recording.
+//! Tests gantrycd-ls's built-in *import ID templates* against a recording of real imports. A
+//! template such as `{user_pool_id}:{provider_name}` builds the `id` of an `import` block from a
+//! resource's attributes.
+//!
+//! Each template must produce the ID that the real import accepted. A template with a recorded
+//! import must be marked as confirmed (`"evidence": "run"`), and the others must be listed in
+//! `unconfirmed.txt`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,9 +35,9 @@ pub fn find_id(resource_type: &str, instance: &Json) -> Result<String, ImportRef
         { "mode": "managed", "type": resource_type, "name": "r", "instances": [instance] },
     ] });
     let state = state::read(file.to_string().as_bytes()).unwrap();
-    // The state has a single resource instance (a row). gantrycd-ls only keeps a hash of some
-    // values, such as an IAM user's name, and reads those from the configuration instead. The
-    // closure simulates a resource block whose arguments match the state.
+    // `rows` holds the state's only resource instance. For some attributes, such as an IAM user's
+    // name, gantrycd-ls only keeps a hash and reads the value from the resource block. The closure
+    // stands in for a block whose arguments match the state.
     state.rows.unpack_all()[0]
         .row
         .import_id_for_block(&|argument| {

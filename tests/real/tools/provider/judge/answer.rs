@@ -1,8 +1,8 @@
-//! Compares what gantrycd-ls reports for a generated case (its *answer*) with what broke in the
-//! recorded run. In each case, a change to one stack may break others that use its object or
-//! output.
+//! Compares what gantrycd-ls reports for a generated test case (its [`Answer`]) with what broke
+//! when the real tools applied that case. In each case, stack `a` owns an object or output, and a
+//! change may break the other stacks that use it.
 //!
-//! A *harm* is a stack that the change broke, and a *gap* is something that the report says it
+//! [`Harms`] lists the stacks that really broke. A *gap* is something that the report says it
 //! couldn't check, with a reason code such as `unknown-read`.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -94,7 +94,8 @@ impl Answer {
         !self.findings.is_empty()
     }
 
-    /// Compares this answer with the real `harms` of the case in `directory`.
+    /// Compares this answer with the stacks that really broke. `directory` is the case's directory
+    /// in the workspace, which findings put before each stack name, as in `q0007/b`.
     pub fn judge(&self, harms: &Harms, directory: &str) -> Verdict {
         let verdicts = (harms.keys()).map(|broken_stack| self.judge_harm(broken_stack, directory));
         // The worst verdict for a broken stack wins. If there is none, the change is harmless.

@@ -1,16 +1,32 @@
-//! Defines a test case, which is a change to a few stacks, and its text file format.
+//! Defines a test case, which is a change to a few stacks, and its text file format:
 //!
-//! A case file starts with a `# description` line, followed by the sections `#= before`, `#= after`
-//! and `#= respelled`. Each section lists only the files that differ from the previous section. A
-//! file starts with a `#- path` line, and `#- path is deleted` removes one.
+//! ```text
+//! # A description of the change
+//!
+//! #= before
+//! #- a/main@.tf
+//! output "net@" { value = "one" }
+//! #- a/old@.tf
+//! locals {}
+//!
+//! #= after
+//! #- a/main@.tf
+//! output "net@" { value = null }
+//! #- a/old@.tf is deleted
+//! ```
+//!
+//! Each `#=` section lists only the files that differ from the previous section. An optional third
+//! section, `#= respelled`, writes `after` in a different but equivalent way.
+//!
+//! `@` is a placeholder for the case's *marker*, such as `q0007`, which keeps its names unique when
+//! many cases share a workspace.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// File contents, keyed by path. In paths and contents, `@` is a placeholder for the case's marker
-/// (see [`mark`]).
+/// File contents, keyed by path.
 pub type Files = BTreeMap<String, String>;
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
@@ -23,8 +39,7 @@ pub struct Case {
     pub respelled: Files,
 }
 
-/// Returns the marker for a case number, such as `q0007`, which makes the case's names unique when
-/// many cases share a workspace.
+/// Returns the marker for a case number, such as `q0007` for 7.
 pub fn mark(number: usize) -> String {
     format!("q{number:04}")
 }

@@ -1,10 +1,16 @@
-//! Generates the files of a test case, before or after its change, by expanding templates.
+//! Generates the files of a test case, before or after its change, by expanding the templates of a
+//! grammar.
 //!
-//! A template contains *calls* in angle brackets. A call names either a built-in, such as
-//! `<stack>`, or a *slot* of the grammar, such as `<route:name "orders">`. A slot has several
-//! alternative *parts*, and the [`Recipe`] holds the *choice* of a part for each use of a slot. The
-//! call expands to that part's template, in which `<it>` is the call's argument. `README.md` lists
-//! all the calls.
+//! The grammar consists of *slots*, which are decisions to make, each with alternative *parts*. For
+//! example, the slot `route` decides how a value reaches an argument: its part `direct` has the
+//! template `<it>`, and its part `local` refers to a local instead.
+//!
+//! Anything in angle brackets is a *call*, either of a built-in or of a slot. So `<route:name
+//! "orders">` expands the template of one of `route`'s parts, with the built-in `<it>` standing for
+//! `"orders"`. The *instance* after the colon tells this use of the slot from others.
+//!
+//! The [`Recipe`] holds the *choice* of a part for each use of a slot. `README.md` lists all the
+//! calls.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -99,8 +105,9 @@ impl Expander<'_> {
             "instance" => context.choice.split_once(':').unwrap().1,
             // The pinned version of the program that the argument names.
             "version" => programs::version(argument),
-            // A conditional call expands to nothing if its condition is false, and otherwise to its
-            // argument. `if-edited` means after the change, if that edited the current choice.
+            // A conditional call expands to its argument if its condition holds, and otherwise to
+            // nothing. `if-edited` holds after the change, provided that the change picked a
+            // different part for the current slot.
             "if-before" if is_after => "",
             "if-after" | "if-edited" if !is_after => "",
             "if-edited" if !self.recipe.edits.contains_key(context.choice) => "",
@@ -118,8 +125,10 @@ impl Expander<'_> {
         Some(text.to_owned())
     }
 
-    /// Expands `STACK/SLOT:INSTANCE.FIELD`, of which only the slot is required. The instance tells
-    /// apart several uses of one slot. Also adds the part's blocks to their files.
+    /// Expands a call of a slot, and adds any blocks that the chosen part needs to their files.
+    ///
+    /// `name` has the form `STACK/SLOT:INSTANCE.FIELD`, of which only the slot is required. The
+    /// stack defaults to the caller's, and a field selects one of the part's extra templates.
     fn expand_slot(&mut self, name: &str, argument: &str, caller: Context) -> Option<String> {
         let (stack, name) = name.split_once('/').unwrap_or((caller.stack, name));
         let (name, field) = name.split_once('.').unwrap_or((name, ""));

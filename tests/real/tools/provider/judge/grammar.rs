@@ -1,13 +1,25 @@
 //! Parses the grammar in the `parts` directory, from which test cases are generated. It consists of
-//! *slots*, each with alternative *parts*, whose text may call other slots with `<…>`:
+//! *slots*, which are decisions to make, each with alternative *parts*. For example:
 //!
-//! - `## NAME KIND` starts a slot. The kind is `fixed`, `spelling` or `edited WEIGHT`.
+//! ```text
+//! ## route spelling
+//! #= direct x3: <it>
+//! #= local: local.<instance>@
+//! #- <file>
+//! locals { <instance>@ = <it> }
+//! ```
+//!
+//! The slot `route` either writes a value directly or, a third as often, through a local. Each
+//! `<…>` is a *call* of a built-in or another slot, and `@` stands for a word that is unique to the
+//! case. Both are expanded later, so this parser only looks at the line prefixes:
+//!
+//! - `## NAME KIND` starts a slot. The kind says whether the change under test may switch to
+//!   another part: never (`fixed`), with a given likelihood (`edited WEIGHT`), or without any
+//!   effect because the parts are equivalent (`spelling`).
 //! - `#= NAME: TEXT` starts a part. `xWEIGHT`, `only-before` or `only-after` may follow the name.
 //! - `#. NAME: TEXT` adds a *field*, which is an extra text that a call can ask for by name. Before
-//!   a slot's first part, it is a default for all of them.
+//!   a slot's first part, it is a default for all the slot's parts.
 //! - `#- PATH` starts text that the part or field adds to a file.
-//!
-//! `README.md` has an example.
 
 use std::collections::BTreeMap;
 
@@ -60,8 +72,8 @@ impl Grammar {
         Self(text.split("\n## ").skip(1).map(parse_slot).collect())
     }
 
-    /// Returns the slot for a choice written as `STACK/SLOT:INSTANCE`, such as `b/route:name`,
-    /// which is the use `name` of the slot `route` in stack `b`.
+    /// Returns the slot that `choice` refers to. For example, `b/route:name` refers to one use of
+    /// the slot `route` in stack `b`.
     pub fn slot(&self, choice: &str) -> &Slot {
         let name = choice.split(['/', ':']).nth(1).unwrap();
         (self.0.get(name)).unwrap_or_else(|| panic!("there is no slot {name}"))

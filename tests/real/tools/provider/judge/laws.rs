@@ -1,9 +1,14 @@
-//! Runs gantrycd-ls on the recorded changes in many ways, such as with plans, with a cache or in an
+//! Runs gantrycd-ls on generated changes in many ways, such as with plans, with a cache or in an
 //! editor, and collects the invariants (*laws*) that it violates.
 //!
-//! What one run reports for a case is an [`Answer`]. The answer from a plain `check` is compared
-//! with the stacks that really broke, which gives a [`Verdict`], and every other answer must be
-//! consistent with it. `README.md` explains each invariant under the name that is passed to
+//! What one run reports for a case is an [`Answer`]. Comparing it with the stacks that really broke
+//! gives a [`Verdict`]:
+//!
+//! - A breaking change is `Found`, `Missed`, or a `Gap` if the report says it wasn't checked.
+//! - A harmless change is `Quiet`, a `FalseAlarm`, or `Doubted` if it only gets uncertain warnings.
+//!
+//! A plain `check` must not produce `Missed` or `FalseAlarm`, and every other run must be
+//! consistent with it. `README.md` lists the invariants by the names that are passed to
 //! [`require`].
 
 use std::collections::BTreeMap;
@@ -66,8 +71,8 @@ fn agrees(plain: &Judgement, other: &Answer) -> bool {
     other.fails() == plain.answer.fails()
 }
 
-/// Accepts the same result, or one that names every broken stack, since a base revision can reveal
-/// more. [`is_right`] doesn't work here because the language server doesn't list what it skipped.
+/// Whether `other` agrees with the plain `check` or names every broken stack. This is for the
+/// language server with a base revision, which can reveal more than the plain `check` sees.
 fn agrees_or_finds_the_break(plain: &Judgement, other: &Answer) -> bool {
     agrees(plain, other) || plain.judge(other) == Verdict::Found
 }
@@ -78,13 +83,14 @@ fn is_no_worse(plain: &Judgement, other: &Answer) -> bool {
     match plain.verdict() {
         Verdict::Found => other.fails(),
         Verdict::Gap | Verdict::Quiet | Verdict::Doubted => is_right(plain, other),
-        // The `truth` invariant already reports these.
+        // The plain `check` is itself wrong, which is already reported as a violation.
         Verdict::Missed | Verdict::FalseAlarm => true,
     }
 }
 
-/// Whether `other` checks everything that the plain `check` does. A stack that had no state is
-/// exempt, because the same resource may now go unchecked for a different reason.
+/// Whether `other` checks everything that the plain `check` does. Stacks for which the plain
+/// `check` had no state are exempt, because their resources may now go unchecked for a different
+/// reason.
 fn has_no_further_gap(plain: &Judgement, other: &Answer) -> bool {
     let known = &plain.answer.gaps;
     let mut further = other.gaps.difference(known);
@@ -234,8 +240,8 @@ fn add_unrelated_edits(case: &Case) -> Files {
     files
 }
 
-/// Renames the `hidden-` variable files, which gantrycd-ls normally isn't given, as if the user had
-/// followed the advice to supply values for unset variables.
+/// Makes the case's variable files visible to gantrycd-ls, as if the user had supplied values for
+/// the unset variables. Files named `hidden-…` are normally only given to the real tools.
 fn reveal_variables(case: &Case) -> Files {
     let files = case.after.iter();
     (files.map(|(path, text)| (path.replace("/hidden-", "/given-"), text.clone()))).collect()

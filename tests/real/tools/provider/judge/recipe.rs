@@ -1,8 +1,9 @@
 //! Makes the random choices from which a test case, a change to a few stacks, is generated.
 //!
-//! The grammar consists of *slots*, such as where to put a block, each with alternative *parts*
-//! (see `README.md`). A [`Recipe`] picks a part for each use of a slot, and describes the change by
-//! picking different parts for a few of them.
+//! Cases come from a grammar of *slots*, each with alternative *parts*. For example, the slot
+//! `output` has the parts `declared`, `sensitive`, `deleted` and `null`. A *choice* is the part
+//! picked for one use of a slot. A [`Recipe`] holds the choices before the change, and the few that
+//! the change replaces, such as `declared` with `deleted`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -34,8 +35,8 @@ static FAMILIES: LazyLock<BTreeMap<&str, Grammar>> = LazyLock::new(|| {
     ])
 });
 
-/// The index of the chosen part for each use of a slot, keyed by `STACK/SLOT:INSTANCE`. For
-/// example, `b/route:name` is the use `name` of the slot `route` in stack `b`.
+/// The index of the chosen part for each use of a slot. A key such as `b/route:name` consists of
+/// the stack, the slot, and a label that tells apart several uses of that slot.
 type Choices = BTreeMap<String, usize>;
 
 #[derive(Clone)]

@@ -4,6 +4,8 @@
 //! Every name in a case contains the placeholder `@`, which is replaced by a unique *marker* such
 //! as `q0007`. This makes it possible to merge the files and states of the cases, and then trace
 //! each error and each part of the new state back to its case.
+//!
+//! A [`Deployment`] is one case's share of such a run: its files, states, plans and errors.
 
 use std::collections::BTreeMap;
 use std::process::Command;

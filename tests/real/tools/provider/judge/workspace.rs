@@ -62,7 +62,8 @@ impl<'a> Workspace<'a> {
         workspace
     }
 
-    /// Replaces the files of each case with those that `files` returns for it.
+    /// Replaces the files of each case with those that `files` returns for it. With a local
+    /// backend, this also writes the recorded states.
     pub fn write(&self, files: impl Fn(&Case) -> Files) {
         // This matches the settings of a local backend or `terraform_remote_state`, and captures
         // the state file's directory.
@@ -178,8 +179,8 @@ impl<'a> Workspace<'a> {
         self.edited_paths(1)
     }
 
-    /// Returns the path that is `levels` directories above each edited file. A deleted path is
-    /// replaced by its closest existing ancestor.
+    /// Returns the edited files if `levels` is 0, or their directories if it is 1. A deleted path
+    /// is replaced by its closest existing ancestor.
     fn edited_paths(&self, levels: usize) -> Vec<String> {
         let mut paths = BTreeSet::new();
         for (number, recording) in self.recordings.iter().enumerate() {
@@ -192,7 +193,8 @@ impl<'a> Workspace<'a> {
         paths.into_iter().collect()
     }
 
-    /// Returns the apply order that `affected --order` recommends for each case.
+    /// Returns the apply order that `affected --order` recommends for each case, as the *wave* of
+    /// each stack. Stacks in the same wave may be applied in any order.
     pub fn orders(&self, plans: &[String]) -> Vec<Order> {
         let report = read_report(self.binary(&["affected", "--order", "."]).args(plans));
         let mut orders = vec![Order::default(); self.recordings.len()];
@@ -210,6 +212,8 @@ impl<'a> Workspace<'a> {
     pub fn find_missing_edges(&self) -> Vec<(usize, String)> {
         let graph = read_report(&mut self.binary(&["graph"]));
         let mut missing = Vec::new();
+        // Each entry in `harms` says what applying its `stack` does to other stacks (`victims`). An
+        // edge in `dependencies` leads from a downstream `reader` to the upstream `owner`.
         for harm in items(&graph["harms"])
             .iter()
             .filter(|it| it["harm"] == "breaks")

@@ -1,5 +1,17 @@
-//! Parses the files in `edits`, which describe edits to the test organization and their expected
-//! results. Each line starts with a keyword:
+//! Parses the files in `edits`, which describe edits to a test organization of six stacks, and
+//! their expected results. For example, this edit to stack `data` harms stack `web`:
+//!
+//! ```text
+//! == bucket-label
+//! edit data
+//! - module "uploads"
+//! + module "files"
+//! harms web
+//! proof loses module.uploads.aws_s3_bucket.this[0] arn
+//! finds warning breaks-reader web
+//! ```
+//!
+//! These lines describe the edit:
 //!
 //! - `== NAME` starts an edit.
 //! - `edit STACK [OPTION]` selects the stack for the following steps. `OPTION` is either an option
@@ -7,6 +19,9 @@
 //! - `- OLD` replaces text, `append` adds text, and `write FILE` writes a file. Each takes its new
 //!   text from the `+ TEXT` lines below it.
 //! - `delete ADDRESS` deletes a block, and `remove` deletes the stack's directory.
+//!
+//! These describe its result:
+//!
 //! - `harms STACK...` lists the stacks that the edit harms, and `proof ...` says how the real tools
 //!   confirm that (see [`Proof`]).
 //! - `finds SEVERITY CODE STACK...` expects a finding from `check` with the plans, and lists the

@@ -29,7 +29,8 @@ pub type Effects = BTreeMap<String, String>;
 /// example: `aws_api_gateway_method slot: ran, but moto accepts a second one`.
 #[derive(Debug)]
 struct Reason {
-    /// The leading words of the [`rule_name`] of each rule that this line covers.
+    /// The rules that this line covers: either a whole rule name (`TYPE ROLE GROUP`), or its first
+    /// words to cover several rules.
     rules: &'static str,
     text: &'static str,
 }
@@ -62,6 +63,7 @@ fn each_overlap_rule_is_confirmed_by_a_real_run_or_listed_as_unconfirmed() {
     let mut mistakes = Vec::new();
     for rule in table_rules() {
         let name = rule_name(&rule);
+        // A rule is confirmed if some run showed an effect, and every such effect fits the rule.
         let recorded = recordings.iter().filter_map(|effects| effects.get(&name));
         let seen: Vec<_> = recorded.clone().filter(|it| *it != UNCONFIRMED).collect();
         let allowed = allowed_effects(&rule);
@@ -82,7 +84,7 @@ fn each_overlap_rule_is_confirmed_by_a_real_run_or_listed_as_unconfirmed() {
 }
 
 #[test]
-fn each_entry_in_the_unconfirmed_list_matches_an_existing_rule() {
+fn each_overlap_rule_listed_as_unconfirmed_still_exists() {
     let (mut reasons, rules) = (Reason::all(), table_rules());
     reasons.retain(|reason| !rules.iter().any(|rule| reason.covers(rule)));
     assert!(reasons.is_empty(), "{reasons:#?}");
@@ -92,7 +94,7 @@ fn each_entry_in_the_unconfirmed_list_matches_an_existing_rule() {
 /// confirmed.
 #[test]
 #[ignore = "needs moto"]
-fn api_calls_listed_as_missing_are_still_missing_from_moto() {
+fn aws_api_calls_listed_as_unimplemented_are_still_missing_from_the_moto_emulator() {
     programs::require(&["moto"]);
     // `lib` contains a single `python3.X` directory.
     let python = list_directory(&programs::directory("moto").join("lib")).remove(0);
@@ -121,7 +123,8 @@ fn list_directory(directory: &Path) -> Vec<PathBuf> {
     entries.map(|entry| entry.unwrap().path()).collect()
 }
 
-/// Returns the observed effects that would confirm a rule.
+/// Returns the observed effects that would confirm a rule. A run can show, for example, that an
+/// apply `fails`, `adopts` (takes over) the other stack's object, or `deletes` it.
 fn allowed_effects(rule: &Json) -> Vec<&str> {
     match rule["effect"].as_str().unwrap_or("deletes") {
         // What destroying a parent does depends on its content, so either effect confirms it.

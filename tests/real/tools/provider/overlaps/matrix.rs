@@ -1,9 +1,16 @@
-//! Tests that each kind of overlap (different resources that conflict through a shared setting,
-//! list or parent) is found through modules, `for_each` and data sources, with and without a plan.
+//! Tests that *overlaps* are found through modules, `for_each` and data sources, with and without a
+//! plan. An overlap is a conflict between different resources over a shared setting (`same-slot`),
+//! a list (`exclusive-list`) or a containing object (`destroys-parent`).
 //!
-//! Each file in `matrix` holds the stacks for one cloud, in which the next apply of stack `b`
-//! causes the overlaps, and an `expected.txt` that lists the findings. The states and the plan for
-//! `b` were recorded with Terraform and the real provider.
+//! `matrix/PROVIDER.txt` bundles the files of one workspace, in which the next apply of stack `b`
+//! causes the overlaps. One of those files, `expected.txt`, lists the findings:
+//!
+//! ```text
+//! a aws_route_table.list exclusive-list, only with a plan
+//! b aws_cloudwatch_log_group.data destroys-parent
+//! ```
+//!
+//! The states and the plan for `b` were recorded with Terraform and the real provider.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -23,7 +30,7 @@ const WITH_PLAN_FOR_B: &str = "--plan=b=plan.json";
 pub type Recording = BTreeMap<String, Json>;
 
 #[test]
-fn overlaps_are_reported_without_a_plan() {
+fn conflicts_over_a_shared_setting_list_or_parent_are_reported_without_a_plan() {
     for provider in PROVIDERS {
         let workspace = recorded_workspace(provider);
         assert_findings(&workspace, &[ONLY_OVERLAP_CHECKS]);
@@ -31,7 +38,7 @@ fn overlaps_are_reported_without_a_plan() {
 }
 
 #[test]
-fn overlaps_are_reported_from_a_real_plan_without_state() {
+fn conflicts_over_a_shared_setting_list_or_parent_are_reported_from_a_plan_without_state() {
     for provider in PROVIDERS {
         let workspace = recorded_workspace(provider);
         workspace.remove("b/terraform.tfstate");
@@ -40,7 +47,7 @@ fn overlaps_are_reported_from_a_real_plan_without_state() {
 }
 
 #[test]
-fn overlaps_are_reported_from_a_real_plan_without_installed_modules() {
+fn plan_reveals_conflicts_between_stacks_even_in_modules_that_are_not_installed() {
     for provider in PROVIDERS {
         let workspace = recorded_workspace(provider);
         // Point every module call in `b` at a remote source that was never downloaded, so that only
@@ -67,8 +74,9 @@ pub fn write_workspace(provider: &str) -> Example {
     workspace
 }
 
-/// Builds the workspace as it was when `b` was planned: with the recorded files, and without
-/// `b/before.tf`, which is only for the first apply.
+/// Builds the workspace as it was when `b` was planned, with the recorded states and `plan.json`.
+/// If the fixture has both `b/before.tf` and its edited version `b/after.tf`, only the latter is
+/// kept.
 fn recorded_workspace(provider: &str) -> Example {
     let workspace = write_workspace(provider);
     _ = fs::remove_file(workspace.path("b/before.tf"));

@@ -27,7 +27,7 @@ pub struct Recording {
 }
 
 #[test]
-fn nearly_all_collisions_are_reported_before_the_apply() {
+fn nearly_all_name_collisions_in_a_copied_stack_are_reported_before_it_is_applied() {
     for tool in Tool::ALL {
         let recording: Recording = terraform::read_recorded(&recording_name(tool));
         let workspace = original_and_copy();
@@ -54,8 +54,9 @@ fn nearly_all_collisions_are_reported_before_the_apply() {
     }
 }
 
-/// Whether an error's message names `resource_type` after "duplicated too:". The error for a
-/// duplicate, such as a bucket, lists the resources that configure that object there.
+/// Whether an error's message names `resource_type` after "duplicated too:". The resources that
+/// configure a duplicated object, such as a bucket's policy, are listed there instead of getting
+/// errors of their own.
 fn lists_as_duplicated_too(error: &Json, resource_type: &str) -> bool {
     let Some((_, list)) = text(&error["message"]).split_once("duplicated too:") else {
         return false;

@@ -16,7 +16,8 @@ use super::stacks::{Catalog, Edit, Stack};
 use crate::tools::provider::judge::workspace::judged_binary;
 use crate::tools::provider::{items, text};
 
-/// `explain` lists at most this many resources for one address, and each edit adds one.
+/// `explain` lists at most this many resources for one address, and each edit needs its own copy of
+/// the resource.
 const MAX_EDITS_PER_WORKSPACE: usize = 10;
 
 /// What gantrycd-ls predicts for the resource at `address` after `edit`.
@@ -34,7 +35,7 @@ pub fn predict<'a>(
     stack: &'a Stack,
     instances: &Instances,
 ) -> Vec<Prediction<'a>> {
-    // Leave out helper resources such as `terraform_data`.
+    // `cloud` has an entry for each resource instance. Leave out helpers such as `terraform_data`.
     let addresses = stack.cloud.keys();
     let addresses: Vec<&String> =
         (addresses.filter(|address| address.starts_with(catalog.provider))).collect();
