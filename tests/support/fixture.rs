@@ -1,6 +1,8 @@
 //! Builds test workspaces from a compact text format, and provides the assertions that most tests
 //! run on them, such as [`check`], [`check_action`] and [`hover`].
 //!
+//! # Files and markers
+//!
 //! A fixture is one string containing several files, each introduced by a `#- path` line. A
 //! `^^^ code: text` line below a line of code expects a finding at the marked columns, with `text`
 //! in its message. The code may be preceded by a severity. A test fails if any finding is missing
@@ -18,27 +20,35 @@
 //! …
 //! ```
 //!
+//! # State files
+//!
 //! A state file can be written with one line per resource instance: its address, followed by any of
 //! these words, in which `␣` stands for a space:
 //!
 //! - `arn=…` and `catalog=…` set the attributes `arn` and `catalog_id`.
-//! - `id=…` and `realm=…` set the resource's own identity and realm tags, and `tag:KEY=…` sets any
-//!   other tag. Note that `id=…` is a tag, whereas `.id=…` sets the attribute `id`.
+//! - `.NAME=…` sets any other attribute, `.NAME[]=A,B` a list, and `.BLOCK.NAME=…` an attribute in
+//!   a nested block.
+//! - `id=…` and `realm=…` set the tags `gantrycd:resource-identity` and
+//!   `gantrycd:resource-identity-realm`, or their equivalents in other clouds. To set the attribute
+//!   `id` instead, write `.id=…`.
+//! - `tag:KEY=…` sets any other tag.
 //! - `all-id=…`, `all-realm=…` and `all-tag:KEY=…` set those tags only in `tags_all`.
 //! - `untaggable` omits the tag attributes.
 //! - `provider=…` sets the provider's source address, and `alias=…` names the provider
 //!   configuration.
 //! - `deposed=…`, `tainted` and `skip_destroy` mark the instance accordingly.
-//! - `.NAME=…` sets any other attribute, `.NAME[]=A,B` a list, and `.BLOCK.NAME=…` an attribute in
-//!   a nested block.
-//! - `@KEY=…` sets a key of the resource identity that Terraform records.
+//! - `@KEY=…` sets a key in the instance's `identity` object, which is Terraform's own notion of
+//!   resource identity.
 //! - `filter:NAME=A,B` adds a filter to a data source lookup.
 //!
 //! The line `output.NAME` declares an output in the state, and `output.NAME=JSON` also sets its
 //! value.
 //!
+//! # Special files
+//!
 //! Files under `github.com/acme/payments/` aren't part of the workspace. They form a second
-//! repository that has published its stacks to the organization index.
+//! repository that has published its stacks to the organization index, the database through which
+//! repositories see each other's stacks.
 //!
 //! A file introduced by `#- path (UTF-16)` is saved in that encoding, and its `^^^` marks apply to
 //! the whole file.
@@ -199,6 +209,7 @@ impl Fixture {
                 assert!(line.trim().is_empty(), "no file for {line:?}");
                 continue;
             };
+            // In a `^^^` line, `start` and `length` locate the carets, and the expectation follows.
             let expectation = line.trim_start().trim_start_matches('^');
             let start = line.len() - line.trim_start().len();
             let length = line.trim_start().len() - expectation.len();
@@ -314,7 +325,8 @@ impl Fixture {
     fn read_plan(&self, stack: &str, plan: &Value) -> Arc<GivenPlan> {
         let text = plan.to_string();
         let (state, saved) = read_plan(&mut text.as_bytes(), is_needed_argument).unwrap();
-        // Give each plan its own path, or else the stacks would appear to share a state.
+        // Give each plan its own path (`plan.json`, `plan+.json`, …), or else the stacks would
+        // appear to share a state.
         let name = format!("plan{}.json", "+".repeat(self.plans.len()));
         Arc::new(GivenPlan {
             scopes: Default::default(),
@@ -541,8 +553,8 @@ pub fn run_check(snapshot: &Snapshot, code: &str) -> Vec<Finding> {
     findings
 }
 
-/// Returns all findings except `data-loss`, which many fixtures trigger incidentally by destroying
-/// a bucket or table.
+/// Runs all checks with the `editor` settings. Leaves out `data-loss` findings, which many fixtures
+/// trigger incidentally by destroying a bucket or table.
 pub fn run_without_data_loss(snapshot: &Snapshot, editor: &Settings) -> Vec<Finding> {
     let mut findings = checks::run(snapshot, editor);
     findings.retain(|finding| finding.code != "data-loss");
@@ -816,7 +828,7 @@ fn describe_finding(snapshot: &Snapshot, finding: &Finding) -> String {
     )
 }
 
-/// Returns the problems that an editor shows in one file when there is no base revision.
+/// Returns the problems that an editor shows in one file when it has no Git commit to compare with.
 pub fn show_file<'a>(findings: &'a checks::CheckRunner, path: &Path) -> checks::FileProblems<'a> {
     checks::FileProblems::new(findings.snapshot(), path, findings.by_file().all())
 }

@@ -2,7 +2,8 @@
 //! break another, and their harmless `-quiet` lookalikes.
 //!
 //! An incident is one text file. Each `#- path` line in it starts a file of the workspace, and the
-//! expected results follow a final `#- EXPECT` line.
+//! expected results follow a final `#- EXPECT` line. Those are either the word `quiet`, or lines
+//! such as `finding in live/base naming "live/shop"`.
 
 use std::fs;
 use std::path::PathBuf;

@@ -103,7 +103,8 @@ fn data_file(function: &str, more: &str) -> Files {
     stack_c(&realm, "", vec![file("c/data", text)])
 }
 
-/// Returns a JSON array with `count` objects of about 60 bytes each.
+/// Returns a JSON array with `count` objects of about 60 bytes each. A final `1` avoids a trailing
+/// comma.
 fn records(count: usize) -> String {
     let record = |it| format!("{{\"name\": \"service-{it:06}\", \"owner\": \"{it:020}\"}},\n");
     format!("[{}1]", repeat(count, record))
@@ -121,8 +122,9 @@ fn fileset(count: usize) -> Files {
     stack_c(&realm, "", files.collect())
 }
 
-/// Generates a stack with the locals `l0` through `l{length}`. Each is defined as `link`, with
-/// `NEXT` standing for the following local, and the final one as `last`.
+/// Generates a stack with the locals `l0` through `l{length}`, and the given `realm` expression.
+/// The final local is defined as `last`, and the others as `link`, in which `NEXT` stands for the
+/// following local. For example, the link `[NEXT]` produces `l0 = [local.l1]`.
 fn chain_of_locals(length: usize, link: &str, last: &str, realm: &str) -> Files {
     let local = |it| {
         let value = link.replace("NEXT", &format!("local.l{}", it + 1));
@@ -364,6 +366,7 @@ pub const LARGE_INPUTS: &[LargeInput] = &[
             with_text_file(4 * MIB, VALID_REALM, &bucket("many", "count = 1000", realm))
         },
     ),
+    // Each module instance has only about 1,300 list elements, but there are 1,000 instances.
     beyond(
         "1,000 modules with a long list",
         "500,000 elements in all values of one stack",

@@ -1,7 +1,8 @@
 //! Reads the files in `tests/released`, which released versions wrote, for the compatibility tests.
 //!
-//! A release only has its own copy of a file if the format or interface changed. Otherwise, it
-//! inherits the file from the previous release.
+//! Each release has a directory named after its commit, with files such as the output of its
+//! commands and the state that it cached. It only has its own copy of a file if the format or
+//! interface changed, and otherwise inherits the file from the previous release.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -13,7 +14,7 @@ use super::example::Example;
 use super::paths;
 use super::terraform::write_files;
 
-/// The commits that count as released, from oldest to newest.
+/// The commit of each release, from oldest to newest.
 const RELEASES: [Release; 10] = [
     Release("e04a8bb"),
     Release("344ec98"),
@@ -32,8 +33,8 @@ const RELEASES: [Release; 10] = [
 pub struct Release(pub &'static str);
 
 impl Release {
-    /// Lists the releases that changed at least one of `paths`, since testing any other would only
-    /// repeat an earlier release. Releases from before all of `paths` existed are left out.
+    /// Lists the releases worth testing for `paths`: those that have or inherit all of them, and
+    /// changed at least one. Testing a release that changed none would only repeat an earlier one.
     pub fn that_changed(paths: &[&str]) -> Vec<Self> {
         let mut releases = RELEASES.to_vec();
         releases.retain(|release| {
@@ -83,7 +84,8 @@ impl Release {
         collect_fields(&self.read_json(path), "", &mut old_fields);
         collect_fields(output, "", &mut new_fields);
         let mut lost_fields = &old_fields - &new_fields;
-        // A finding may lose its fixes, since we only offer one if there is enough evidence.
+        // The fields inside `fixes` are exempt, because a finding that used to offer a fix may no
+        // longer have enough evidence for it.
         lost_fields.retain(|field| !field.contains(".fixes."));
         assert_eq!(lost_fields, BTreeSet::new(), "{self:?} {path}");
     }

@@ -90,17 +90,17 @@ fn run(
         analyzer: &mut analyzer,
         editor: settings,
         bases,
-        // After a merge, the files to compare with are those at the tip of the base branch.
+        // Compare with `older`, or with the tip of the base branch if it was merged in above.
         files: runner
             .snapshot()
             .merge
             .as_ref()
             .map_or(older, |it| &it.older),
-        // No file needs a Git filter.
+        // This lists the files whose base version can't be restored without running a Git filter.
         filtered: &Default::default(),
         checkout: &problems.findings,
     };
-    // The callback could adjust each finding's severity.
+    // Pass no unversioned files, and a callback that leaves each finding's severity as it is.
     let review = reviewer.review(&runner, None, |_| {});
     (problems, review)
 }

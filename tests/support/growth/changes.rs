@@ -1,9 +1,15 @@
 //! Generates workspaces of adjustable size `n`, called *shapes*, in which one edit affects many
 //! stacks or objects. The growth test and benchmark use them to check that the analysis scales.
 //!
-//! A *reader* is a stack that consumes another stack's outputs or objects. The helpers `stack`,
-//! `stacks` and `two_stacks` build stacks from `(configuration, state)` pairs, and `buckets("b",
-//! n)` is the state of the buckets `b0`, `b1`, ….
+//! A *reader* is a stack that consumes another stack's outputs or objects. The shapes use these
+//! helpers:
+//!
+//! - `stack`, `stacks` (named `s0`, `s1`, …) and `two_stacks` (named `a` and `b`) build stacks from
+//!   `(configuration, state)` pairs.
+//! - `buckets("b", n)` lists the state entries `aws_s3_bucket.b0`, `b1`, … for the buckets
+//!   `files-0`, `files-1`, …
+//! - `for_each_block(n)` declares those buckets in the single resource `aws_s3_bucket.b`, with
+//!   `bucket = each.key`. `keyed_buckets("b", n)` is its state entry.
 
 use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
@@ -20,7 +26,10 @@ const JSON: &[Usage] = &[Usage::Json];
 /// Each entry lists a name, the commands to measure, the expected finding code with its count for
 /// size `n`, and a function that generates the files.
 pub const CHANGES: &[GrowingShape] = &[
-    // The module renames the key `a`, which the reader needs from each of the `n` stacks.
+    // In the first three shapes, `n` stacks have applied a shared module whose output is
+    // `{ a = "x", b = "y" }`, and one reader uses the key `a` from each of them.
+    //
+    // The module renames `a`, which breaks the reader.
     shape(
         "one reader of a renamed key",
         JSON,
@@ -34,7 +43,7 @@ pub const CHANGES: &[GrowingShape] = &[
         ("breaks-reader", |_| 0),
         |n| with_one_reader(n, r#"{ a = "x" }"#),
     ),
-    // Only the value of `b` differs from the base commit, in which `EDITED` reads `y`.
+    // The module only changes the value of `b`. The base commit has `y` wherever `EDITED` appears.
     shape(
         "one reader of an edited module",
         &[Usage::Since],
@@ -76,9 +85,12 @@ pub const CHANGES: &[GrowingShape] = &[
         JSON,
         ("breaks-reader", |n| n),
         |n| {
+            // The resource becomes `aws_s3_bucket.renamed`, and its bucket names get a prefix from
+            // a variable that has no value.
             let owner = for_each_block(n)
                 .replace("\"b\"", "\"renamed\"")
                 .replace("each.key", "\"${var.prefix}${each.key}\"");
+            // The reader has the original block and state entry, turned into a data source.
             let mut lookups = keyed_buckets("b", n);
             lookups[0]["mode"] = json!("data");
             two_stacks([
@@ -142,6 +154,8 @@ pub const CHANGES: &[GrowingShape] = &[
                     }}
                 "#}
             });
+            // `a` now names its buckets `new-0`, `new-1`, … while `b` has the original blocks and
+            // state entries, turned into data sources.
             let mut reads = buckets("b", n);
             reads
                 .iter_mut()
@@ -195,6 +209,7 @@ pub const CHANGES: &[GrowingShape] = &[
 ///
 /// In the state, `x` has the keys `a` and `b`. `value` is the module's new expression for it.
 pub fn with_one_reader(count: usize, value: &str) -> Files {
+    // Returns a state with these outputs and no resources.
     let with_outputs = |outputs: Value| {
         state(Vec::new()).replace("\"outputs\":{}", &format!("\"outputs\":{outputs}"))
     };

@@ -3,7 +3,8 @@
 //! analysis scales.
 //!
 //! The helper `stacks(n, …)` builds the stacks `s0`, `s1`, … from `(configuration, state)` pairs,
-//! and `state(Vec::new())` is an empty state.
+//! and `state(Vec::new())` is an empty state. A *reader* is a stack that consumes another stack's
+//! outputs.
 
 use indoc::{formatdoc, indoc};
 use serde_json::{Value, json};
@@ -26,6 +27,7 @@ const PROVIDER: &str = indoc! {r#"
 /// Each entry lists a name, the commands to measure, the expected finding code with its count for
 /// size `n`, and a function that generates the files.
 pub const LAYOUTS: &[GrowingShape] = &[
+    // Every stack and environment has a bucket of its own, so there are no duplicates.
     shape(
         "backend files in one folder",
         &[Usage::Json, Usage::Init],
@@ -70,7 +72,8 @@ pub const LAYOUTS: &[GrowingShape] = &[
             })
         },
     ),
-    // A bucket has only one notification configuration, which every stack has applied.
+    // Every stack has applied a notification configuration for the same bucket. A bucket can only
+    // have one, so they overwrite each other, which `same-slot` reports.
     shape(
         "notifications of one bucket",
         REPORTS,
@@ -231,6 +234,7 @@ fn stacks_with_yaml(count: usize) -> Files {
 /// Generates `count` stacks that read the output `vpc_id` of stack `network`. That output is still
 /// in the state, but the configuration has renamed it to `main_vpc_id`.
 fn with_renamed_output(count: usize) -> Files {
+    // Returns a state with one output. `LINEAGE` is later replaced with the stack's name.
     let with_output = |name: &str| {
         let outputs = json!({ name: { "value": "x", "type": "string" } });
         let state = json!({

@@ -1,8 +1,10 @@
-//! Generates workspaces that use a map with `n` entries in various ways. `tests/it/cli/growth.rs`
-//! asserts that the number of evaluation steps grows at most linearly with `n`.
+//! Generates workspaces, called *shapes*, that use a map with `n` entries in various ways.
+//! `tests/it/cli/growth.rs` asserts that the number of evaluation steps grows at most linearly with
+//! `n`.
 //!
-//! Most of them pass the map to a module as `var.rules` (see [`with_rules`]), where a security
-//! group rule iterates over it (see [`rule_block`]).
+//! Most shapes have the form `with_rules(n, &rule_block(FOR_EACH, ENTRY))`. That passes the map to
+//! a module as `var.rules`, where a security group rule iterates over `FOR_EACH` and takes its
+//! arguments from the map entry `ENTRY`.
 
 use indoc::{formatdoc, indoc};
 
@@ -12,7 +14,8 @@ use super::shapes::{GrowingShape, Usage, shape};
 
 /// Measures only `check --since`, which compares the files with a base revision.
 const SINCE: &[Usage] = &[Usage::Since];
-/// The one finding that every workspace from [`with_rules`] produces, whatever its size.
+/// The one finding that every workspace from [`with_rules`] produces, whatever its size. It has
+/// nothing to do with the map, and only proves that the analysis finished.
 const ONE_FINDING: (&str, fn(usize) -> usize) = ("breaks-reader", |_| 1);
 
 /// Each entry lists a name, the commands to measure, the expected finding code with its count for
@@ -94,7 +97,7 @@ pub const MAPS: &[GrowingShape] = &[
     }),
     shape("lookups with an unknown key", SINCE, ONE_FINDING, |n| {
         let block = rule_block(r#"toset(["a"])"#, "lookup(var.rules, var.unset)");
-        // Add one copy of the block, with a name of its own, for every 10 entries.
+        // For every 10 entries, add a copy of the block, renamed from `r` to `r0`, `r1`, …
         let copies = repeat(n / 10, |it| block.replace(r#""r""#, &format!(r#""r{it}""#)));
         with_rules(n, &copies)
     }),
@@ -117,6 +120,7 @@ pub const MAPS: &[GrowingShape] = &[
                   value = [for s in data.terraform_remote_state.s : s.outputs.x.a]
                 }}
             "#};
+            // This overwrites the file from `with_one_reader`, which has one data source per stack.
             files.push(file("hub/main.tf", hub));
             files
         },
@@ -156,11 +160,10 @@ pub fn remote_stack(name: &str, blocks: &str) -> (String, String) {
 /// Generates a stack `a` that passes a map with `count` entries, as `var.rules`, to a module that
 /// contains `module_blocks`. The module also receives `var.unset`, whose value is unknown.
 ///
-/// The remaining files produce a finding, which proves that the analysis got past the map: `a` then
-/// calls a second module, which refers to the role `ci-y`, and stack `b` renames that role.
-///
-/// The word `EDITED` marks what has changed, since [`GrowingShape::write`] replaces it with `y` in
-/// the base revision. Neither stack has state.
+/// The remaining files produce [`ONE_FINDING`]. After that module, `a` calls the module `z`, which
+/// refers to the role `ci-y`, and stack `b` renames that role to `ci-EDITED`. The base revision
+/// has the old name because [`GrowingShape::write`] commits every `EDITED` as `y`. The comment
+/// `# EDITED` makes `a` differ from the base too. Neither stack has state.
 fn with_rules(count: usize, module_blocks: &str) -> Files {
     let entries = repeat(count, |it| {
         format!("r{it} = {{ group = data.aws_vpc.v.id, cidr = data.aws_vpc.v.cidr_block }}\n")

@@ -2,8 +2,19 @@
 //! basic set of them, [`SHAPES`]. The growth tests and benchmark generate each shape at several
 //! sizes, to catch work that grows faster than the input.
 //!
-//! Most shapes consist of the S3 buckets `files-0`, `files-1`, … The helpers at the end of the file
-//! build their configuration and state.
+//! Most shapes consist of the S3 buckets `files-0`, `files-1`, … The main helpers, which are at the
+//! end of the file, are:
+//!
+//! - `bucket_blocks("b", n)` declares the buckets as the resources `b0`, `b1`, …, and
+//!   `buckets("b", n)` lists their state entries.
+//! - `for_each_block(n)` declares them as instances of one resource `b`, with `bucket = each.key`,
+//!   and `keyed_buckets("b", n)` is its state entry.
+//! - `two_stacks` (named `a` and `b`) and `stacks` (named `s0`, `s1`, …) build stacks from
+//!   `(configuration, state)` pairs.
+//! - `with_duplicates_in_b(n, configuration, entries)` builds stack `a` from its arguments, next to
+//!   a stack `b` that manages all `n` buckets.
+//!
+//! A *reader* is a stack that consumes another stack's objects or outputs.
 
 use std::fs;
 use std::path::Path;
@@ -154,6 +165,7 @@ pub const SHAPES: &[GrowingShape] = &[
         |n| {
             let block = for_each_block(n).replace("each.key", "\"${local.prefix}${each.key}\"");
             let owner = format!("locals {{ prefix = \"PREFIX\" }}\n{block}");
+            // The reader has the original block and state entry, turned into a data source.
             let mut lookups = keyed_buckets("b", n);
             lookups[0]["mode"] = json!("data");
             let reader = for_each_block(n).replace("resource", "data");
@@ -271,11 +283,12 @@ pub const SHAPES: &[GrowingShape] = &[
         JSON,
         (DUPLICATE, |n| 2 * n),
         |n| {
+            // The keys are now `other-0`, `other-1`, …, while the state still has the old ones.
             let block = for_each_block(n).replace("files-", "other-");
             with_duplicates_in_b(n, block, keyed_buckets("b", n))
         },
     ),
-    // An `allow` comment only suppresses the finding in its own stack.
+    // Every block in `a` has an `allow` comment above it, which leaves only the findings in `b`.
     shape("allow comments", JSON, (DUPLICATE, |n| n), |n| {
         let allowed = "\n# gantrycd-ls: allow duplicate-identity\nresource";
         with_duplicates_in_b(
@@ -284,7 +297,8 @@ pub const SHAPES: &[GrowingShape] = &[
             buckets("b", n),
         )
     }),
-    // An ignored resource has no identity, so neither stack reports a duplicate.
+    // Every block in `a` has an ignore comment above it. An ignored resource has no identity, so
+    // neither stack reports a duplicate.
     shape("ignore comments", JSON, (DUPLICATE, |_| 0), |n| {
         let ignored = "\n# gantrycd:resource-identity: ignore=true\nresource";
         with_duplicates_in_b(
@@ -299,6 +313,7 @@ pub const SHAPES: &[GrowingShape] = &[
         &[Usage::Json, Usage::Fix],
         ("bare-null", |n| n),
         |n| {
+            // This replaces each block's closing brace, so it becomes the last argument.
             let tags = "\n  tags = { \"gantrycd:resource-identity\" = null }\n}";
             vec![file(
                 "a/main.tf",
@@ -386,6 +401,7 @@ pub const SHAPES: &[GrowingShape] = &[
                   bucket = "files-0"
                 }
             "#};
+            // In the readers' state, the bucket is a data source.
             let reader_state = state(buckets("b", 1)).replace("\"managed\"", "\"data\"");
             let mut files = stacks(n, |_| (data.to_owned(), reader_state.clone()));
             files.push(file("a/main.tf", LOCAL_BACKEND));
@@ -412,6 +428,7 @@ pub const SHAPES: &[GrowingShape] = &[
         ("breaks-reader", |n| n),
         |n| {
             let pair = |number: usize| {
+                // The helpers use the bucket `files-0`, but each pair needs one of its own.
                 let rename = |text: String| text.replace("files-0", &format!("files-{number}"));
                 let (block, consumer_state) = bucket_consumer(number);
                 let backend = LOCAL_BACKEND.into();
@@ -427,6 +444,8 @@ pub const SHAPES: &[GrowingShape] = &[
             (0..n).flat_map(pair).flatten().collect()
         },
     ),
+    // Stack `a` deletes all its buckets. Stack `b` has the same blocks and state entries that `a`
+    // had, turned into data sources.
     shape(
         "deleted buckets of one reader",
         JSON,
@@ -475,6 +494,7 @@ pub const SHAPES: &[GrowingShape] = &[
             (remote_state("a", "a") + &output_reads(n), state(Vec::new())),
         ])
     }),
+    // The outputs that `b` reads are still in the state of `a`, but no longer in its configuration.
     shape("deleted outputs", JSON, ("breaks-reader", |n| n), |n| {
         let outputs: Value = (0..n)
             .map(|it| (format!("o{it}"), json!({ "value": 1, "type": "number" })))

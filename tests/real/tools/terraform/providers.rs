@@ -1,9 +1,19 @@
-//! Tests that each resource uses the same provider configuration as in Terraform.
+//! Tests that we resolve each resource in a tree of modules to the same provider configuration as
+//! Terraform does. The only provider is the built-in `terraform`, and its only alias is `x`.
 //!
-//! The test generates the modules in [`MODULES`], each with one resource per provider
-//! configuration. It calls them with every valid `providers` argument, both from the root module
-//! and from each other, and compares our result for each resource with the state that Terraform
-//! wrote. The only provider is the built-in `terraform`, and its only alias is `x`.
+//! The test generates a root module that calls each of [`MODULES`], which may in turn call
+//! [`LEAVES`]. Every module has one resource per provider configuration, and is called once for
+//! every valid `providers` argument, such as:
+//!
+//! ```hcl
+//! providers = {
+//!   terraform   = terraform.x
+//!   terraform.x = terraform
+//! }
+//! ```
+//!
+//! The expected providers come from the state of a real apply, which is saved as a *recording* so
+//! that the test can run without Terraform.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -44,12 +54,14 @@ const PLAIN: Module = Module {
     blocks: &[],
 };
 
+/// A module whose local name for the provider differs from the root module's.
 const RENAMED: Module = Module {
     name: "renamed",
     provider: "other",
     ..PLAIN
 };
 
+/// A module whose callers must pass it a configuration for the alias `x`.
 const WANTS_ALIAS: Module = Module {
     name: "wants",
     requires_alias: true,
@@ -83,7 +95,9 @@ const LEAVES: [Module; 2] = [RENAMED, WANTS_ALIAS];
 
 /// The `providers` argument of a module call, which names the caller's configurations to pass.
 struct ProvidersArgument {
+    /// The configuration that becomes the called module's default one.
     as_default: Option<String>,
+    /// The configuration that becomes the called module's alias `x`.
     as_alias: Option<String>,
 }
 
@@ -216,8 +230,9 @@ impl Module {
     }
 }
 
-/// Returns each resource's provider configuration according to Terraform's state. For example,
-/// `module.a.default.x` is the alias `x` declared in `module.a`.
+/// Maps each resource, such as `module.a.r0`, to its provider configuration according to
+/// Terraform's state. A configuration is named after the module that declares it:
+/// `module.a.default` is the default one in `module.a`, and `module.a.default.x` is its alias `x`.
 fn recorded_providers(root: &Path) -> BTreeMap<String, String> {
     let state = fs::read(root.join("terraform.tfstate")).unwrap();
     let state: Json = serde_json::from_slice(&state).unwrap();
@@ -318,13 +333,13 @@ fn resources_use_the_same_provider_configuration_as_in_terraform() {
         let directory = tempfile::tempdir().unwrap();
         write_modules(directory.path(), blocks, pick_variant);
         let root = directory.path().join("root");
-        let theirs = terraform::recorded(name, || {
+        let expected = terraform::recorded(name, || {
             terraform::apply(&root);
             recorded_providers(&root)
         });
         let snapshot = analyze(directory.path(), "root");
         let mut stacks = snapshot.stacks.plan_all();
         let stack = stacks.find(|it| &*it.name == "root").unwrap();
-        assert_eq!(resolved_providers(stack), theirs);
+        assert_eq!(resolved_providers(stack), expected);
     }
 }

@@ -4,7 +4,9 @@
 //! again. Given the edited configuration and the old state, we predict each resource's action and
 //! its identity (its ID and realm) after the apply. A prediction may be unknown, but never wrong.
 //!
-//! The tests are at the end. Most of this file records the runs.
+//! The result for one seed is a [`Run`]. [`run_batch`] produces runs with the real tool, and
+//! [`real_runs`] loads the saved ones. The tests, at the end of the file, pass those to
+//! [`compare`].
 
 mod configuration;
 
@@ -35,15 +37,18 @@ const BATCH: usize = 25;
 struct Run {
     /// The state after the first apply.
     before: BTreeMap<String, Object>,
-    /// The plan's `delete` and `forget` actions.
+    /// The resources that the plan deletes or forgets (removes from the state without destroying
+    /// them), each with the word `delete` or `forget`.
     actions: BTreeMap<String, String>,
     /// The state after applying the edit.
     after: BTreeMap<String, Object>,
 }
 
 impl Run {
-    /// Infers the real action for a resource that the plan neither deletes nor forgets. Moves
-    /// aren't recorded, so at a new address `predicted` is accepted unless the ARNs contradict it.
+    /// Infers the real action for a resource that the plan neither deletes nor forgets.
+    ///
+    /// A run doesn't record moves or updates in place, so the ARNs may fit several actions. If
+    /// `predicted` is one of them, it gets the benefit of the doubt and is returned.
     fn action_of_kept_resource(&self, address: &str, predicted: Action) -> Action {
         let arn = &self.after[address].arn;
         let is_old_arn = self.before.values().any(|object| object.arn == *arn);
@@ -68,10 +73,12 @@ struct Object {
     /// `None` if the resource type has no tags.
     tags: Option<Tags>,
     is_tainted: bool,
+    /// Whether the state marks the object as one to forget instead of destroying it.
     skip_destroy: bool,
 }
 
-/// The values of the `[ID, realm]` tags, first in `tags` and then in `tags_all`.
+/// The values of the two tags that affect an identity, as `[tags, tags_all]`. Each of those is a
+/// pair of `[IDENTITY_TAG, REALM_TAG]` values.
 type Tags = [[Json; 2]; 2];
 
 /// The fields of an [`Object`] as an array, which keeps the recordings small.
@@ -95,6 +102,7 @@ impl From<Object> for CompactObject {
 }
 
 impl Object {
+    /// Reads an entry of a state file's `instances`.
     fn from_instance(instance: &Json) -> Self {
         let attributes = &instance["attributes"];
         let arn = attributes["arn"].as_str().unwrap().to_owned();
@@ -110,6 +118,7 @@ impl Object {
         }
     }
 
+    /// Reverses [`Self::from_instance`].
     fn to_instance(&self) -> Json {
         let Self {
             arn,
@@ -182,6 +191,7 @@ fn run_batch(tool: Tool, first_seed: usize) -> Vec<Run> {
         }
     };
     let mut runs: Vec<_> = (0..BATCH).map(|_| Run::default()).collect();
+    // Apply the original versions.
     write_configurations(false);
     aws.apply(root);
     let mut count = 0;
@@ -194,6 +204,7 @@ fn run_batch(tool: Tool, first_seed: usize) -> Vec<Run> {
             .before
             .insert(address, Object::from_instance(instance));
     });
+    // Plan the edited versions.
     write_configurations(true);
     for change in aws.plan(root)["resource_changes"].as_array().unwrap() {
         let mut actions = change["change"]["actions"].as_array().unwrap().iter();
@@ -268,7 +279,7 @@ struct IdentityCounts {
 }
 
 /// Asserts that no prediction contradicts the runs. `has_destroy_false` says whether they were
-/// recorded with `destroy = false` on some resources.
+/// recorded with `lifecycle { destroy = false }` on some resources.
 fn compare(tool: Tool, runs: &[Run], has_destroy_false: bool) -> IdentityCounts {
     let program = tool.name();
     let (mut known, mut unknown, mut wrong) = (0, 0, Vec::new());
@@ -282,7 +293,9 @@ fn compare(tool: Tool, runs: &[Run], has_destroy_false: bool) -> IdentityCounts 
               tool = {program:?}
             }}
         "};
-        // The real identities are those in the state after the apply.
+        // Read the real identities from the state after the apply. Each `record` and `row` describe
+        // the same resource instance, and `claim` is its identity. `describe` formats that as
+        // `realm=… id=…`, `id=…` or `no identity: …`.
         let after = analyze_stack(directory.path(), &files, &run.after);
         let applied = after.stacks.plan_at(0);
         let identities: HashMap<_, _> = (applied.records().zip(applied.rows.unpack_all()))
@@ -293,9 +306,10 @@ fn compare(tool: Tool, runs: &[Run], has_destroy_false: bool) -> IdentityCounts 
                 )
             })
             .collect();
+        // Predict each address's identity and action from the state before the apply.
         let predictions = predictions(&analyze_stack(directory.path(), &files, &run.before));
-        // A new resource only has a prediction if we know which object it will manage, so count the
-        // others as unknown.
+        // A new resource only has a prediction if we know which object it will manage. Count each
+        // real identity that has no prediction as unknown.
         let with_id = identities
             .iter()
             .filter(|(_, identity)| identity.contains("id="));
@@ -304,7 +318,8 @@ fn compare(tool: Tool, runs: &[Run], has_destroy_false: bool) -> IdentityCounts 
             .count();
         for (address, (identity, action)) in predictions {
             let recorded_action = run.actions.get(&address).map(String::as_str);
-            // A recorded action is either `delete` or `forget`.
+            // An address only has an identity if it is still in the state after the apply.
+            // `Some(_)` as the action means `forget`.
             let real = match (identities.get(&address), recorded_action) {
                 (Some(identity), None) => {
                     (&**identity, run.action_of_kept_resource(&address, action))
@@ -357,7 +372,7 @@ fn predicted_identities_and_actions_match_opentofu() {
 /// so these runs are only replayed.
 #[test]
 #[ignore = "slow"]
-fn predictions_with_destroy_false_match_opentofu_1_12() {
+fn predictions_for_resources_with_lifecycle_destroy_false_match_opentofu_1_12() {
     let runs: Vec<Run> = terraform::read_recorded("random_edits_tofu_1_12");
     let has_destroy_false = true;
     let counts = compare(Tool::OpenTofu, &runs, has_destroy_false);

@@ -1,8 +1,12 @@
 //! Tests that renaming symbols through the language server never changes what Terraform and
-//! OpenTofu deploy: after random renames, the plans must have no resource changes.
+//! OpenTofu deploy.
 //!
-//! The generated workspace has a stack `owner` that calls a module, and a stack `reader` that reads
-//! the outputs of `owner`. Set `GANTRYCD_SEEDS=0..300` to run more seeds.
+//! The first test renames random variables, locals, outputs, resources and module calls, after
+//! which the plans must have no resource changes. Its generated workspace has a stack `owner` that
+//! calls a module, and a stack `reader` that reads the outputs of `owner`. Set
+//! `GANTRYCD_SEEDS=0..300` to run more seeds.
+//!
+//! The last test renames an output that one Terragrunt unit reads from another.
 
 mod configuration;
 
@@ -23,7 +27,7 @@ const NAMES: [&str; 5] = ["aa", "bb", "cc", "dd", "ee"];
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn random_renames_cause_no_resource_changes_in_the_plan() {
+fn renaming_random_symbols_in_the_editor_causes_no_resource_changes_in_the_plan() {
     let seeds = std::env::var("GANTRYCD_SEEDS").unwrap_or("0..6".to_owned());
     let (first, end) = seeds.split_once("..").expect("a range such as 0..300");
     let seeds = first.parse::<u64>().unwrap()..end.parse().unwrap();
@@ -64,7 +68,8 @@ fn run_seed(tool: Tool, seed: u64) -> usize {
         let context = format!("seed {seed}: {log:#?}\n{}", String::from_iter(texts));
         // A renamed module call must be installed again.
         tool.run(&owner, &["get", "-no-color"], &[]);
-        // The renames must also be safe for a deployment that skipped the previous round.
+        // Plan against the state from the start of each round so far, because the renames must also
+        // be safe for a deployment that skipped a round.
         for state in &states {
             fs::write(owner.join("terraform.tfstate"), state).unwrap();
             assert_no_change(tool, &owner, &context);
@@ -80,8 +85,8 @@ fn run_seed(tool: Tool, seed: u64) -> usize {
 /// Renames a random symbol up to three times, so that it often returns to an earlier name. Returns
 /// a description of each accepted rename.
 fn rename_somewhere(root: &Path, files: &[PathBuf], random: &mut Random) -> Vec<String> {
-    // Resources and module calls are the hardest to rename, so half of the renames target their
-    // block labels.
+    // The first prefix matches a name anywhere. The second only matches the label of a resource or
+    // module block, in HCL or JSON, because those are the hardest to rename.
     let prefix = random.pick(&[r"\b", r#"(?:terraform_data"|module)[ :{]+""#]);
     let pattern = Regex::new(&format!(r"{prefix}({})\b", NAMES.join("|"))).unwrap();
     // Returns the byte offset and text of each name in a file. Offsets shift with every rename, so
@@ -134,7 +139,7 @@ fn assert_no_change(tool: Tool, stack: &Path, context: &str) {
 #[cfg(unix)]
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn terragrunt_unit_plans_no_change_once_a_renamed_output_is_applied() {
+fn renaming_an_output_causes_no_changes_in_the_terragrunt_unit_that_reads_it() {
     use gantrycd_support::terragrunt::AppliedUnits;
     use gantrycd_support::tools;
 
@@ -147,6 +152,7 @@ fn terragrunt_unit_plans_no_change_once_a_renamed_output_is_applied() {
             .unwrap()
             .find("vpc_id")
             .unwrap();
+        // `Ok(true)` means that the server accepted the rename and edited the files.
         assert_eq!(rename(units.workspace.root(), file, byte, new), Ok(true));
     }
     // `live/app` now needs the new output, so `live/network` must be applied first.

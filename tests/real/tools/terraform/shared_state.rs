@@ -55,10 +55,11 @@ fn assert_destroys(tool: Tool, root: &Path, expected: usize) {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn copied_stack_with_different_for_each_keys_is_reported_as_destructive() {
+fn shared_state_finding_counts_the_for_each_instances_that_a_copied_stack_would_destroy() {
     with_each_tool(|tool| {
-        // Both expressions yield the keys `audit` and `common` in the original, but `logs` and
-        // `common` in the copy, so only the instance `audit` is destroyed.
+        // The keys come from either a file or the directory's name. Both ways, they are `audit` and
+        // `common` in the original, but `logs` and `common` in the copy, so only the instance with
+        // the key `audit` is destroyed.
         for names in [
             r#"yamldecode(file("names.yaml"))"#,
             r#"[basename(abspath(path.module)), "common"]"#,
@@ -67,6 +68,8 @@ fn copied_stack_with_different_for_each_keys_is_reported_as_destructive() {
             let root = directory.path();
             let original = ORIGINAL.replace("count = 2", &format!("for_each = toset({names})"))
                 + "#- audit/names.yaml\n[audit, common]\n";
+            // The copy is in `logs`, and its `names.yaml` is `[logs, common]`. The resource keeps
+            // its name, `audit`.
             let copy = original
                 .replace("audit/", "logs/")
                 .replace("[audit", "[logs");
@@ -82,12 +85,13 @@ fn copied_stack_with_different_for_each_keys_is_reported_as_destructive() {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn copied_stack_is_reported_as_destructive_until_it_has_its_own_state() {
+fn copied_stack_gets_a_shared_state_error_until_it_has_its_own_workspace_or_state_path() {
     with_each_tool(|tool| {
         let directory = tempfile::tempdir().unwrap();
         let root = directory.path();
         let (audit, logs) = (root.join("audit"), root.join("logs"));
-        // This also renames the resource `audit`, so the copy destroys its two instances.
+        // The copy is in `logs`, and its first resource is named `logs` too. Its plan therefore
+        // destroys both instances of the resource `audit`.
         let copy = ORIGINAL.replace("audit", "logs");
         write_files(root, &format!("{ORIGINAL}{copy}"));
         tool.run(&audit, &["init"], &[]);
@@ -101,7 +105,7 @@ fn copied_stack_is_reported_as_destructive_until_it_has_its_own_state() {
         tool.run(&logs, &["workspace", "select", "default"], &[]);
         assert_destroys(tool, root, 2);
 
-        // So does a backend with another path.
+        // So does a backend with another path, here `../own.tfstate`.
         write_files(root, &copy.replace("shared", "own"));
         tool.run(&logs, &["init", "-reconfigure"], &[]);
         assert_destroys(tool, root, 0);

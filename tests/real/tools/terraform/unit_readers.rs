@@ -1,8 +1,25 @@
 //! Tests findings in Terragrunt units against what the real Terragrunt does: whether reading a
 //! dependency's output fails, and whether a unit is applied at all.
 //!
-//! In each case in `unit_readers.txt`, the unit `app` reads an output of the unit `net`. Record
-//! their applies with `cargo xtask record_the_readers_of_units`.
+//! The cases for the first question are in `unit_readers.txt`. In each, the unit `app` reads an
+//! output of the unit `net`, which may not exist:
+//!
+//! ```text
+//! #= hook: turned off
+//! #> E=dev: fails
+//! #! warning missing-output: Stack `net` has no output named `subnet_id`
+//! #- net/terragrunt.hcl
+//! …
+//! ```
+//!
+//! - `#=` starts a case and names it.
+//! - `#>` says whether the real apply of `app` `works` or `fails` for one value of the environment
+//!   variable `E`, which some configurations read.
+//! - `#!` is a fragment of the one expected finding. Without any, there must be no finding.
+//! - `#-` starts a file. The files before the first case are shared by all cases.
+//!
+//! `cargo xtask record_the_readers_of_units` runs the real applies and records their results. It
+//! uses the public items in this file.
 
 use std::collections::BTreeMap;
 use std::process::Output;
@@ -21,17 +38,10 @@ use indoc::formatdoc;
 const CASES: &str = include_str!("unit_readers.txt");
 pub const RECORDING: &str = "unit_readers";
 
-/// The recorded `VALUE: RESULT` lines for each case, keyed by case name.
+/// The real results for each case, such as `dev: fails`, keyed by case name.
 pub type Results = BTreeMap<String, Vec<String>>;
 
-/// The text of one case, which consists of:
-///
-/// - `#= NAME`, which starts the case.
-/// - `#> E=VALUE: RESULT` lines, each with the result of really applying `app` while the
-///   environment variable `E` is `VALUE`. Some configurations depend on that variable.
-/// - `#! TEXT` lines, which are fragments of the one expected finding. Without any, there must be
-///   no finding.
-/// - Files, each introduced by `#- path`.
+/// The text of one case, starting with its name.
 pub struct Case(&'static str);
 
 impl Case {
@@ -79,7 +89,7 @@ fn describe_findings(workspace: &Example) -> Vec<String> {
 }
 
 #[test]
-fn dependency_output_gets_a_warning_only_if_a_real_apply_fails() {
+fn terragrunt_unit_gets_a_missing_output_warning_only_if_its_real_apply_fails() {
     let recorded: Results = read_recorded(RECORDING);
     assert_eq!(recorded.len(), Case::all().count());
     let mut wrong = Vec::new();
@@ -129,7 +139,8 @@ fn duplicate_in_a_unit_is_reported_only_if_terragrunt_applies_the_unit() {
         (exclude("apply"), false),
         (exclude("all"), false),
         (exclude("all_except_output"), false),
-        // `values` is undefined here, but `try` and `can` guard against that.
+        // Terragrunt's `values` is undefined in these units, but `try` and `can` guard against
+        // that, so they can still be applied.
         (r#"inputs = { n = try(values.n, "jobs") }"#.to_owned(), true),
         (
             r#"inputs = { n = can(values.n) ? values.n : "jobs" }"#.to_owned(),

@@ -1,8 +1,10 @@
 //! Compares the predicted action for a resource in a Terragrunt unit with the real Terragrunt's
 //! plan.
 //!
-//! The unit's only resource exists while `var.on` is true. The tests set that input to false, and
-//! check that we only predict a destroy if the real plan has one.
+//! The unit's only resource exists while `var.on` is true, and both tests set that input to false.
+//! The first checks that we don't predict a destroy when something may override the input or change
+//! the state. The second checks that we can predict it for a remote module, once Terragrunt has
+//! downloaded that module.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -108,6 +110,7 @@ impl AppliedUnit {
         let snapshot = analyze(self.workspace.root(), "module");
         let stacks = Vec::from_iter(snapshot.stacks.plan_all());
         assert_eq!(Vec::from_iter(stacks.iter().map(|it| &*it.name)), ["a"]);
+        // There is one row per resource instance, and the unit has only one.
         stacks[0]
             .rows
             .unpack_all()
@@ -121,7 +124,7 @@ impl AppliedUnit {
 
 #[test]
 #[ignore = "needs Terragrunt and OpenTofu"]
-fn destroy_is_not_predicted_when_terragrunt_settings_prevent_it() {
+fn destroy_in_a_terragrunt_unit_is_not_predicted_if_an_input_override_or_hook_may_prevent_it() {
     let unit = AppliedUnit::create();
     // If nothing overrides the input, the resource is destroyed.
     unit.write(LOCAL_SOURCE, OFF);
@@ -150,7 +153,8 @@ fn destroy_is_not_predicted_when_terragrunt_settings_prevent_it() {
         assert!(!unit.plans_a_destruction(&[(name, value)]), "{name}");
         assert_eq!(unit.predicted_action(), expected, "{name}");
     }
-    // Without a declared environment, the feature flag could have any value.
+    // The unit still has the last case's feature flag. If `gantrycd.hcl` declares no environment,
+    // that flag could have any value.
     unit.workspace.write("gantrycd.hcl", "");
     assert_eq!(unit.predicted_action(), Action::Unknown);
 

@@ -2,8 +2,9 @@
 //! `init` write, and that the advice given when a move is refused works.
 //!
 //! After a resource's block has been moved to another stack, `finish-move` writes the blocks that
-//! make the old stack forget the object instead of destroying it. In the configurations, each `#-
-//! path` line starts a file.
+//! make the old stack *forget* the object: remove it from the state without destroying it.
+//!
+//! In the configurations, each `#- path` line starts a file.
 
 use std::process::Command;
 
@@ -94,8 +95,8 @@ fn for_keys(keys: &[&str]) -> String {
 #[ignore = "needs OpenTofu and Terraform"]
 fn finish_move_generates_distinct_resource_names_for_similar_instance_keys() {
     with_each_tool(|tool| {
-        // The first four keys move to `b` and `c`. A `removed` block can't name a single instance,
-        // so `finish-move` first moves each to a resource named after its key. Those names would
+        // A `removed` block can't name a single instance, so `finish-move` first moves each
+        // departing instance to a resource named after its key. With these keys, the names would
         // collide with each other and with the existing `moved_all_a_b`.
         let keys = ["a.b", "日本", "a-b", "東京", "stays"];
         let other = "resource \"terraform_data\" \"moved_all_a_b\" {}\n";
@@ -105,6 +106,7 @@ fn finish_move_generates_distinct_resource_names_for_similar_instance_keys() {
             {all}#- a/other.tf
             {other}"};
         let stacks = Stacks::apply(tool, &files);
+        // `b` takes over the first two keys and `c` the next two, while `a` keeps `stays`.
         for (stack, keys) in [("b", &keys[..2]), ("c", &keys[2..4]), ("a", &keys[4..])] {
             stacks
                 .workspace
@@ -124,6 +126,7 @@ fn finish_move_adds_destroy_false_to_an_existing_removed_block() {
         // gantrycd-ls which tool is in use with a file such as `.terraform-version`.
         let (file, version) = tool.version_file();
         stacks.workspace.write(&file, version);
+        // `finish-move` has to add a whole `lifecycle` block, or fill in an empty one.
         for removed in [
             "removed { from = terraform_data.x }\n",
             indoc! {"
@@ -162,7 +165,8 @@ fn finish_move_requires_the_old_stack_to_keep_its_aliased_provider_block() {
         assert!(plan.stderr.contains("Provider configuration not present"));
         let advice = "`a` needs the `provider` block for `terraform.us`";
         stacks.assert_refuses(advice);
-        // The move is also refused when only cached state is available.
+        // The move is also refused when only gantrycd-ls's cached copy of the state is available.
+        // To test that, import the state and set the original aside.
         let (state, aside) = (
             stacks.workspace.path("a/terraform.tfstate"),
             stacks.workspace.path("aside"),
@@ -205,7 +209,8 @@ fn finish_move_refuses_to_move_a_module_that_has_its_own_provider_block() {
         stacks.workspace.write("a/main.tf", "");
         stacks.workspace.write("b/main.tf", call);
         stacks.assert_refuses("needs the `provider` block in `module.m`");
-        // After `state rm`, the plan for `a` must be empty, or `-detailed-exitcode` fails.
+        // Forgetting the module by hand with `state rm` works instead. The plan for `a` must then
+        // be empty, or `-detailed-exitcode` fails.
         for arguments in [
             &["state", "rm", "module.m"][..],
             &["plan", "-detailed-exitcode"],
@@ -217,7 +222,7 @@ fn finish_move_refuses_to_move_a_module_that_has_its_own_provider_block() {
 
 #[test]
 #[ignore = "needs OpenTofu and Terraform"]
-fn formatted_files_stay_formatted_after_safe_fixes() {
+fn formatted_files_still_pass_terraform_fmt_after_check_fix() {
     // The buckets have null values and misspelled keys in their gantrycd tags. Fixing those changes
     // the width of the lines, so the `=` signs and comments must be realigned.
     const MAIN: &str = indoc! {r#"

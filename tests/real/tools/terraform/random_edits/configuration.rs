@@ -21,6 +21,7 @@ pub const TYPES: [&str; 7] = [
     "aws_region",
 ];
 
+/// How many of the leading entries in [`TYPES`] are resource types.
 const RESOURCE_TYPE_COUNT: usize = 5;
 
 /// Values for a resource's `tags`, including empty, invalid and computed ones.
@@ -68,7 +69,7 @@ const IGNORE_CHANGES: &[&str] = &[
 ];
 
 /// Pairs of a `count` or `for_each` argument and the interpolation that keeps its instances' names
-/// unique.
+/// unique. An empty argument stands for a block with neither.
 const REPETITIONS: &[(&str, &str)] = &[
     ("", ""),
     ("", ""),
@@ -123,8 +124,8 @@ impl Generator {
         }
     }
 
-    /// Generates the root module and the module `m`. The edit may also delete the call to `m`, or
-    /// replace it with a `removed` block.
+    /// Generates the root module and the module `m`. Only the resource `b` uses the aliased
+    /// provider, if there is one.
     fn stack(&mut self) -> String {
         let providers = self.providers();
         let alias = if providers.contains("alias") {
@@ -141,6 +142,7 @@ impl Generator {
             }}
         "};
         let removed = self.removed("module.m");
+        // The edit usually keeps the call. Otherwise, it deletes it or leaves a `removed` block.
         let call = self.edit(&*call, &[&call, &call, &call, "", &removed]);
         let root = [
             self.locals(),
@@ -159,6 +161,7 @@ impl Generator {
     /// Generates the default `provider` block, and sometimes one with the alias `other`.
     fn providers(&mut self) -> String {
         let tags = self.editable(DEFAULT_TAGS);
+        // Write them as either a static or a dynamic block, in place of `TAGS`.
         let default_tags = self.fixed(&[
             indoc! {"
                 default_tags {
@@ -217,6 +220,7 @@ impl Generator {
     /// Generates `local.realm`, which the edit may change to another literal or to a value from a
     /// data source.
     fn locals(&mut self) -> String {
+        // Each choice is a `data` block, if one is needed, and the local's value.
         let (data, realm) = self.edit(
             ("", "'blue'"),
             &[
@@ -271,6 +275,7 @@ impl Generator {
         let tags = self.editable(RESOURCE_TAGS);
         let ignored_tags = self.editable(IGNORE_CHANGES);
         let ignored_name = self.editable(&["[]", "[]", "[name]"]);
+        // `ignored` is the value of `ignore_changes`.
         let (arguments, ignored) = match resource_type {
             "aws_vpc" => (format!("tags = {tags}"), ignored_tags),
             "aws_kms_alias" => (

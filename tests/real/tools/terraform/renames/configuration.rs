@@ -11,16 +11,20 @@ use regex::{Captures, Regex};
 
 /// The workspace, written with these placeholders:
 ///
+/// - `#- path` starts a file.
 /// - `<a|b>` is a random choice.
-/// - `@NAME{a|b}` is also a random choice, but all those with the same name pick the same position,
-///   which may be empty. `KEYS`, `CALLS` and `READS` decide whether the module's resource, the
-///   module call and the remote state use `count` or `for_each`.
+/// - `@NAME{a|b}` is a linked choice: all those with the same name pick the same position. For
+///   example, `@READS{|count = 1}` and `@READS{|[0]}` are either both empty, or become `count = 1`
+///   and `[0]`.
 /// - `‹old→new›` is `old` for the first apply and `new` after the edit.
-/// - `MOVED(from, to)` is a `moved` block, in which `INNER` is the resource `cc` inside the module.
+/// - `MOVED(from, to)` is a `moved` block between two `terraform_data` resources. `INNER` is the
+///   resource `cc` inside the module.
 /// - `REMOVED` is the block [`REMOVED`].
 /// - `HEREDOC` is `<<-EOT`, which would otherwise look like the start of a choice.
 ///
-/// The eight positions of `@MOVE` are the possible edits:
+/// `@KEYS`, `@CALLS` and `@READS` decide whether the module's resource, the module call and the
+/// remote state use `count`, `for_each` or neither. `@MOVE` picks the edit to the `terraform_data`
+/// resources in `owner`, with one position for each of these:
 ///
 /// 1. Nothing changes.
 /// 2. `bb` gains `count`.
@@ -123,6 +127,7 @@ const REMOVED: &str = indoc! {"
 /// Returns the files for the first apply, and the files after an edit that only moves or forgets
 /// resources.
 pub fn generate(random: &mut Random) -> [String; 2] {
+    // `$1` and `$2` are the two arguments of `MOVED`.
     let moved = indoc! {"
         moved {
           from = terraform_data.$1
