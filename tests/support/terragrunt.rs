@@ -1,5 +1,5 @@
 //! Provides Terragrunt units applied by the real Terragrunt and OpenTofu, with their state on a
-//! local server.
+//! local server, and builds commands that run Terragrunt.
 
 use std::ffi::OsString;
 use std::fs;

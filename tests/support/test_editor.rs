@@ -44,7 +44,8 @@ use pull::PulledReports;
 /// A step in the server that a test can pause, in order to control the order of events.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
 pub enum Hold {
-    /// Planning stacks, both in the first analysis and after an edit to a widely shared module.
+    /// Predicting the stacks' next applies, both in the first analysis and after an edit to a
+    /// widely shared module.
     Plans,
     /// The background job that compares stacks with each other and with the base revision.
     Job,
@@ -53,8 +54,8 @@ pub enum Hold {
     /// The debounce delays after a keystroke or a file event. They are normally skipped, but while
     /// held they only end when the test advances the clock.
     Pauses,
-    /// State fetches and queries to the organization index. These keep running while held, but the
-    /// editor no longer waits for them, for tests in which a mock deliberately doesn't respond.
+    /// State fetches and queries to the organization index. Holding this doesn't pause them, but
+    /// only stops the editor from waiting for them. Use it when a mock deliberately never responds.
     Network,
 }
 
@@ -69,6 +70,7 @@ pub struct TestEditor {
     disk: DiskScan,
     documents: BTreeMap<String, Document>,
     diagnostics: BTreeMap<String, FileDiagnostics>,
+    /// The bookkeeping for LSP pull diagnostics.
     pulled: PulledReports,
     /// The parameters of the last `gantrycd/status` notification.
     status: Value,

@@ -197,8 +197,8 @@ fn matches_text(diagnostic: &Value, text: &str, encoding: Encoding) -> bool {
         Some("duplicate-identity" | "duplicate-in-stack" | "declaration-does-not-reach") => {
             // These are normally reported at a block header.
             let blocks = ["resource", "module", "removed", "import"];
-            // A breaking change or a new problem is reported at the edit that causes it, which can
-            // be anywhere.
+            // A breaking change (which has a `headline`) or a new problem is reported at the edit
+            // that causes it, which can be anywhere.
             let is_at_edit = diagnostic["data"]["headline"].is_string()
                 || diagnostic
                     .to_string()

@@ -8,7 +8,7 @@ use gantrycd_support::fixture::check;
 use indoc::indoc;
 
 #[test]
-fn allow_comment_suppresses_findings_on_its_line_or_in_the_item_below() {
+fn allow_comment_suppresses_findings_on_its_line_or_in_the_block_or_argument_below() {
     // The comments cover a whole resource (`a`), their own line (`b`), the next argument (`c`), the
     // next map entry (`d`) and a nested block (the provider).
     check(indoc! {r#"

@@ -79,11 +79,11 @@ fn errors_and_actions(stacks: &str) -> (Vec<String>, Vec<String>) {
 }
 
 #[test]
-fn error_at_each_module_call_names_the_other_stack() {
+fn duplicate_inside_a_module_is_reported_at_each_call_and_names_the_other_stack() {
     for stacks in [
         two_callers(LOCAL_SOURCE),
         two_callers(REMOTE_SOURCE),
-        // The topic is two modules deep.
+        // The topic is two modules deep, so its address in the state starts with both calls.
         two_callers("../outer").replace("module.m.", "module.m.module.inner."),
         caller("a", REMOTE_SOURCE, "news") + &caller("b", LOCAL_SOURCE, "news"),
     ] {
@@ -94,8 +94,9 @@ fn error_at_each_module_call_names_the_other_stack() {
 }
 
 #[test]
-fn module_with_an_unaffected_caller_is_offered_only_the_ignore_comment() {
-    // The fix that adds an ignore comment to the module is offered at the call too.
+fn duplicate_in_a_module_is_offered_only_the_ignore_comment_if_another_caller_has_no_duplicate() {
+    // For comparison, start with just `a` and `b`. The fix that adds an ignore comment to the
+    // module is offered at the call too.
     let (_, actions) = errors_and_actions(&two_callers(LOCAL_SOURCE));
     let ignore = "b/main.tf: Ignore aws_sns_topic.t with a comment in all";
     assert!(
@@ -114,7 +115,7 @@ fn module_with_an_unaffected_caller_is_offered_only_the_ignore_comment() {
 }
 
 #[test]
-fn each_call_of_a_remote_module_has_its_own_fix() {
+fn duplicate_in_a_remote_module_is_offered_an_ignore_fix_at_each_call() {
     let expected = ["a", "b"]
         .map(|stack| format!("{stack}/main.tf: Ignore duplicates for all resources in module.m"));
     let (_, actions) = errors_and_actions(&two_callers(REMOTE_SOURCE));
@@ -125,7 +126,8 @@ fn each_call_of_a_remote_module_has_its_own_fix() {
 fn allow_comment_suppresses_the_error_only_at_its_own_module_call() {
     let allowed = "# gantrycd-ls: allow duplicate-identity\nmodule ";
     for source in [LOCAL_SOURCE, REMOTE_SOURCE] {
-        // Add the comment to the call in `a`, and then to both calls.
+        // With the comment at the call in `a`, only the error in `b` remains. With it at both
+        // calls, neither does.
         for allowed_calls in [1, 2] {
             let stacks = two_callers(source).replacen("module ", allowed, allowed_calls);
             let (errors, _) = errors_and_actions(&stacks);

@@ -1,9 +1,10 @@
 //! Tests that a breaking change is reported at the module call, variable file or module input that
-//! causes it.
+//! causes it, or inside the module if the edit may have been made there.
 //!
 //! Stack `a` created the bucket `shop-files` by passing the name `shop` to a module, and stack `c`
 //! reads that bucket. Most tests change the name, which destroys the bucket, and check where the
-//! finding appears. Findings are written as `FILE <UNDERLINED TEXT> TITLE`.
+//! finding appears. There is no earlier revision to compare with, so the cause is inferred from the
+//! code and the state. Findings are written as `FILE <UNDERLINED TEXT> TITLE`.
 //!
 //! In a fixture, `#- path` starts a file. Each line of a state is a resource address followed by
 //! its attributes, as in `arn=…` or `.name=…`.
@@ -63,18 +64,19 @@ fn call(stack: &str, arguments: &str) -> String {
 }
 
 /// Returns the whole fixture, in which `a` has its state and now calls the module with `arguments`.
-fn applied_with(arguments: &str) -> String {
+fn fixture_with_call(arguments: &str) -> String {
+    // Switch to the local backend, so that `a` uses the state file in the fixture.
     let owner = call("a", arguments).replace(r#""gcs" { bucket = "a" }"#, r#""local" {}"#);
     [MODULE_AND_READER, STATE, &owner].concat()
 }
 
 /// Formats each error and warning that an editor shows as `FILE <UNDERLINED TEXT> TITLE`.
 fn describe(snapshot: &Snapshot, findings: &CheckRunner) -> Vec<String> {
-    describe_if(snapshot, findings, |severity| severity >= Severity::Warning)
+    describe_by_severity(snapshot, findings, |severity| severity >= Severity::Warning)
 }
 
 /// Like [`describe`], for the severities that `is_shown` accepts.
-fn describe_if(
+fn describe_by_severity(
     snapshot: &Snapshot,
     findings: &CheckRunner,
     is_shown: fn(Severity) -> bool,
@@ -111,17 +113,18 @@ fn module_call_copied_to_a_new_stack_has_one_finding_that_names_the_original() {
     for copy in ["0", "b"] {
         let title = "The next apply creates 2 buckets that stack `a` already has";
         assert_eq!(
-            problems(&(applied_with(SHOP) + &call(copy, SHOP))),
+            problems(&(fixture_with_call(SHOP) + &call(copy, SHOP))),
             [format!(r#"{copy}/main.tf <module "m"> {title}"#)]
         );
     }
 }
 
-/// If `var.other` is `shop`, the edit may have been to switch the resource from it to `var.name`.
+/// If the call also passes `other = "shop"`, the bucket may have used `var.other` until now. The
+/// edit would then be in the module.
 #[test]
-fn resource_is_reported_if_another_variable_still_holds_its_old_bucket_name() {
+fn bucket_rename_is_reported_inside_the_module_if_another_input_holds_the_old_name() {
     for (other, is_reported_in_module) in [("shop", true), ("web", false)] {
-        let text = applied_with(&format!("{MARKET}\nother = \"{other}\""))
+        let text = fixture_with_call(&format!("{MARKET}\nother = \"{other}\""))
             + "#- m/other.tf\nvariable \"other\" {}\n";
         let found = problems(&text);
         assert_eq!(
@@ -162,9 +165,9 @@ fn findings_at_two_conflicting_new_module_calls_name_each_other() {
 fn changed_bucket_name_is_reported_in_the_file_that_sets_it() {
     let variables = "#- a/terraform.tfvars\nprefix = \"market\"\n";
     for (text, file) in [
-        (applied_with(MARKET), "main.tf"),
+        (fixture_with_call(MARKET), "main.tf"),
         (
-            applied_with("name = var.prefix") + variables,
+            fixture_with_call("name = var.prefix") + variables,
             "terraform.tfvars",
         ),
         (
@@ -177,9 +180,9 @@ fn changed_bucket_name_is_reported_in_the_file_that_sets_it() {
 }
 
 #[test]
-fn edit_of_a_shared_module_is_reported_in_the_module_and_names_the_stack() {
+fn bucket_renamed_in_a_shared_module_is_reported_there_and_names_the_calling_stack() {
     // The module now names the bucket `shop-data`. `b` is a second caller that isn't affected.
-    let text = applied_with(SHOP).replace("}-files", "}-data") + &call("b", MARKET);
+    let text = fixture_with_call(SHOP).replace("}-files", "}-data") + &call("b", MARKET);
     assert_eq!(
         problems(&text),
         [format!(
@@ -190,7 +193,9 @@ fn edit_of_a_shared_module_is_reported_in_the_module_and_names_the_stack() {
 
 #[test]
 fn bucket_destroyed_by_count_zero_is_reported_at_the_module_call() {
-    let text = applied_with(&format!("{SHOP}\ncount = 0")).replace("module.m.", "module.m[0].");
+    // The call now has `count = 0`, while the state has its buckets under `module.m[0]`.
+    let text =
+        fixture_with_call(&format!("{SHOP}\ncount = 0")).replace("module.m.", "module.m[0].");
     assert_eq!(
         problems(&text),
         [format!(r#"a/main.tf <module "m"> {DESTROYS}"#)]
@@ -198,12 +203,13 @@ fn bucket_destroyed_by_count_zero_is_reported_at_the_module_call() {
 }
 
 #[test]
-fn destroyed_bucket_with_an_ambiguous_cause_is_reported_at_module_input_and_resource() {
-    // In both cases, the state doesn't reveal whether the user edited the call's argument or the
-    // resource's expression.
-    let with_function = applied_with(MARKET).replace("{var.name}", "{lower(var.name)}");
+fn destroyed_bucket_is_reported_at_both_module_input_and_resource_if_either_could_be_the_cause() {
+    // In the first case, the input `size = 0` becomes the bucket's `count`. In the second, the
+    // module passes the new name through `lower`. Either way, the state doesn't reveal whether the
+    // user edited the call's argument or the resource's expression.
+    let with_function = fixture_with_call(MARKET).replace("{var.name}", "{lower(var.name)}");
     for (text, underlined) in [
-        (applied_with(&format!("{SHOP}\nsize = 0")), "0"),
+        (fixture_with_call(&format!("{SHOP}\nsize = 0")), "0"),
         (with_function, "market"),
     ] {
         let block = r#"m/main.tf <resource "aws_s3_bucket" "files">"#;
@@ -231,7 +237,8 @@ const AT_MODULE_CALL: &str = r#"main.tf <module "m">"#;
 /// The bucket name prefix for each environment.
 const NAMES: &str = r#"locals { names = { live = "shop", test = "trial" } }"#;
 
-/// Expressions that evaluate to `shop` if `ENV` is `"live"`, and to another name otherwise.
+/// Expressions that evaluate to `shop` if `ENV` is `"live"`, and to another name otherwise. Tests
+/// replace `ENV` with a variable.
 const SELECTIONS: [&str; 6] = [
     r#"ENV == "live" ? "shop" : "trial""#,
     r#"ENV != "live" ? local.names.test : local.names.live"#,
@@ -241,8 +248,10 @@ const SELECTIONS: [&str; 6] = [
     r#"contains(["live"], ENV) ? "shop" : "${ENV}-shop""#,
 ];
 
-/// Like [`applied_with`], but `a` is a Terragrunt unit whose `terragrunt.hcl` ends with `code`.
+/// Like [`fixture_with_call`], but `a` is a Terragrunt unit whose `terragrunt.hcl` ends with
+/// `code`.
 fn terragrunt_unit(code: &str) -> String {
+    // `m` is the unit's root module, so the addresses in its state have no module prefix.
     let state = STATE.replace("module.m.", "");
     formatdoc! {r#"
         {MODULE_AND_READER}{state}#- a/terragrunt.hcl
@@ -257,25 +266,26 @@ fn terragrunt_unit(code: &str) -> String {
 
 /// Replaces `var.name` in the module's bucket names with the expression `name`, and adds `blocks`
 /// to the module.
-fn with_name(text: &str, name: &str, blocks: &str) -> String {
+fn with_name_expression(text: &str, name: &str, blocks: &str) -> String {
     let text = text.replace("${var.name}", &format!("${{{name}}}"));
     format!("{text}#- m/more.tf\n{blocks}\n")
 }
 
 #[test]
-fn variable_that_selects_another_bucket_name_is_reported_at_its_value() {
+fn bucket_rename_is_reported_at_the_variable_value_that_selects_the_new_name() {
     let variables = "#- a/terraform.tfvars\nprefix = \"test\"\n";
     for selection in SELECTIONS {
-        let in_module = |text: &str| with_name(text, &selection.replace("ENV", "var.name"), NAMES);
-        let in_call = applied_with(&format!(
+        let in_module =
+            |text: &str| with_name_expression(text, &selection.replace("ENV", "var.name"), NAMES);
+        let in_call = fixture_with_call(&format!(
             "name = {}",
             selection.replace("ENV", "var.prefix")
         ));
-        // The environment is now `test`. It selects the name inside the module in the first three
-        // cases, and in the call in the last.
+        // Each case changes the environment from `live` to `test`. The expression that selects the
+        // name is inside the module in the first three cases, and in the call in the last.
         for (text, expected) in [
             (
-                in_module(&applied_with(r#"name = "test""#)),
+                in_module(&fixture_with_call(r#"name = "test""#)),
                 "main.tf <test>",
             ),
             (
@@ -283,7 +293,7 @@ fn variable_that_selects_another_bucket_name_is_reported_at_its_value() {
                 "terragrunt.hcl <test>",
             ),
             (
-                in_module(&(applied_with("name = var.prefix") + variables)),
+                in_module(&(fixture_with_call("name = var.prefix") + variables)),
                 "terraform.tfvars <test>",
             ),
             (
@@ -299,13 +309,13 @@ fn variable_that_selects_another_bucket_name_is_reported_at_its_value() {
 #[test]
 fn variable_is_not_blamed_if_no_value_would_restore_the_old_bucket_name() {
     for selection in SELECTIONS {
-        // `shop` no longer appears anywhere, so changing the argument `"live"` could not bring it
-        // back.
+        // The module now says `market` wherever it said `shop`, so no value of the argument `name`
+        // could restore the old bucket name.
         let name = selection
             .replace("ENV", "var.name")
             .replace("shop", "market");
-        let text = with_name(
-            &applied_with(r#"name = "live""#),
+        let text = with_name_expression(
+            &fixture_with_call(r#"name = "live""#),
             &name,
             &NAMES.replace("shop", "market"),
         );
@@ -323,7 +333,7 @@ fn map_entry_is_blamed_for_a_rename_only_if_no_other_entry_holds_the_old_name() 
     // the call, or at the `source` of a Terragrunt unit.
     let names = format!("#- a/names.tf\n{NAMES}\n");
     assert_eq!(
-        locations_in_a(&(applied_with(r#"name = local.names["test"]"#) + &names)),
+        locations_in_a(&(fixture_with_call(r#"name = local.names["test"]"#) + &names)),
         [AT_MODULE_CALL]
     );
     let inputs = format!("{NAMES}\ninputs = {{ name = local.names.test }}");
@@ -334,12 +344,13 @@ fn map_entry_is_blamed_for_a_rename_only_if_no_other_entry_holds_the_old_name() 
     );
 
     // No entry holds `shop` now, so the entry itself must have been edited.
-    let edited = applied_with(r#"name = local.names["live"]"#) + &names.replace("shop", "market");
+    let edited =
+        fixture_with_call(r#"name = local.names["live"]"#) + &names.replace("shop", "market");
     assert_eq!(locations_in_a(&edited), ["names.tf <market>"]);
 }
 
 #[test]
-fn deleted_module_argument_is_reported_at_the_call() {
+fn bucket_destroyed_by_omitting_a_module_argument_is_reported_at_the_call() {
     // Each case is a name expression in the module and the default of `var.other`. The expression
     // would still produce `shop` if the call set `other`.
     for (name, default) in [
@@ -350,11 +361,11 @@ fn deleted_module_argument_is_reported_at_the_call() {
         (r#"var.other ? "shop" : var.name"#, "false"),
     ] {
         let variable = format!(r#"variable "other" {{ default = {default} }}"#);
-        let text = with_name(&applied_with(r#"name = "sh""#), name, &variable);
+        let text = with_name_expression(&fixture_with_call(r#"name = "sh""#), name, &variable);
         assert_eq!(locations_in_a(&text), [AT_MODULE_CALL], "{name}");
     }
     // The call doesn't set `size`, and its default now removes the bucket.
-    let without_instance = applied_with(SHOP).replace("default = 1", "default = 0");
+    let without_instance = fixture_with_call(SHOP).replace("default = 1", "default = 0");
     assert_eq!(locations_in_a(&without_instance), [AT_MODULE_CALL]);
 }
 
@@ -412,10 +423,12 @@ fn removed_instance_is_reported_at_the_tfvars_value_that_removes_it() {
                 "${each.key}-files",
             )
         };
-        // Put the `count` or `for_each` on the module call, and then on the resource inside it.
-        let repeated_call = applied_with(&format!("{name}\n{repetition}"))
+        // With the `count` or `for_each` on the call, the state has the bucket in `module.m[KEY]`.
+        let repeated_call = fixture_with_call(&format!("{name}\n{repetition}"))
             .replace("module.m.", &format!("module.m{key}."));
-        let repeated_resource = applied_with(&format!("{SHOP}\non = var.on\nkeys = var.keys"))
+        // Here it replaces the bucket's own `count` instead. The call passes both variables on to
+        // the module, and the state has the bucket as `files[KEY]`.
+        let repeated_resource = fixture_with_call(&format!("{SHOP}\non = var.on\nkeys = var.keys"))
             .replace("count  = var.size", repetition)
             .replace("${var.name}-files", bucket)
             .replace("files[0]", &format!("files{key}"))
@@ -433,7 +446,8 @@ fn removed_instance_is_reported_at_the_tfvars_value_that_removes_it() {
 
 #[test]
 fn new_for_each_key_in_tfvars_is_reported_as_the_cause_of_a_duplicate() {
-    // `b` was applied with the key `web`. Its new key `shop` produces the bucket names of `a`.
+    // `b` has local state, and was applied with the key `web`. Its new key `shop` produces the
+    // bucket names of `a`.
     let copy = call("b", "name = each.key\nfor_each = toset(var.keys)")
         .replace(r#""gcs" { bucket = "b" }"#, r#""local" {}"#);
     let files = indoc! {r#"
@@ -445,13 +459,14 @@ fn new_for_each_key_in_tfvars_is_reported_as_the_cause_of_a_duplicate() {
     "#};
     let title = "The next apply creates 2 buckets that stack `a` already has";
     assert_eq!(
-        problems(&[&applied_with(SHOP), &copy, files].concat()),
+        problems(&[&fixture_with_call(SHOP), &copy, files].concat()),
         [format!("b/terraform.tfvars <shop> {title}")]
     );
 }
 
 #[test]
-fn switching_to_a_module_without_the_resource_is_reported_at_the_call_with_a_fix() {
+fn bucket_destroyed_by_a_new_module_source_is_reported_at_the_call_with_a_fix() {
+    // The call now uses the module `n`, which has no buckets.
     let call = indoc! {r#"
         #- a/call.tf
         module "m" { source = "../n" }
@@ -479,9 +494,10 @@ fn switching_to_a_module_without_the_resource_is_reported_at_the_call_with_a_fix
 
 #[test]
 fn bucket_renamed_inside_the_module_is_not_reported_at_the_call() {
-    let snapshot = Fixture::new(&applied_with(SHOP).replace("}-files", "}-data")).snapshot();
+    // The module now names the bucket `shop-data`.
+    let snapshot = Fixture::new(&fixture_with_call(SHOP).replace("}-files", "}-data")).snapshot();
     let findings = CheckRunner::new(&snapshot, &Settings::default());
-    let shown = describe_if(&snapshot, &findings, |_| true);
+    let shown = describe_by_severity(&snapshot, &findings, |_| true);
     assert!(
         !shown.is_empty() && !shown.iter().any(|it| it.starts_with("a/")),
         "{shown:?}"
@@ -498,8 +514,8 @@ fn bucket_renamed_inside_the_module_is_not_reported_at_the_call() {
 }
 
 #[test]
-fn finding_at_a_changed_module_argument_has_no_fix_and_updates_after_edits() {
-    let fixture = Fixture::new(&applied_with(MARKET));
+fn finding_at_a_module_argument_has_no_fix_but_can_be_suppressed_at_the_resource() {
+    let fixture = Fixture::new(&fixture_with_call(MARKET));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let (snapshot, settings) = (analyzer.update(&mut workspace).0, Settings::default());
     let mut findings = CheckRunner::new(&snapshot, &settings);

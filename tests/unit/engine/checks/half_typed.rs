@@ -35,7 +35,8 @@ const MODULE: &str = indoc! {r#"
     }
 "#};
 
-/// Incomplete lines that are unrelated to the topic's name. `c` could become `count`.
+/// Incomplete lines that are unrelated to the topic's name. `d` and `c` are the first letter of an
+/// argument, and differ in that `c` could become `count`.
 const HALF_TYPED: [&str; 8] = [
     "d",
     "c",
@@ -146,7 +147,8 @@ fn half_typed_name_is_not_reported_as_a_rename() {
 }
 
 #[test]
-fn half_typed_block_hides_a_rename_only_if_it_could_be_ignore_changes() {
+fn topic_rename_is_reported_unless_a_half_typed_block_could_become_ignore_changes() {
+    // The topic is renamed to `new`, and each case is the text typed below its name.
     for (typed, is_reported) in [
         // None of these can turn into `ignore_changes`, so the rename is certain.
         ("rule {", true),

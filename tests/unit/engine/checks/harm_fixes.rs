@@ -1,6 +1,6 @@
 //! Tests that neither a quick fix nor opting out of duplicate detection makes `gantrycd-ls check`
 //! pass while the apply would still break another stack. Such a breaking change is called *harm*.
-//! Most tests are in the submodules, which share the helpers in this file.
+//! This file has the helpers for the submodules, and one test of the fix for a deleted output.
 //!
 //! In a fixture, `#- path` starts a file. Each line of a state is either a resource address and its
 //! ARN, or `output.NAME=VALUE`.
@@ -88,19 +88,21 @@ fn fix_for_a_deleted_output_never_switches_consumers_to_an_unrelated_output() {
         }
         output 'x' { value = data.terraform_remote_state.a.outputs.files_id }
     "};
-    // The output `files_id` was deleted. Each case is its value in the state, the name and value of
-    // a new output, and whether the fix accepts that as its replacement.
+    // `a` has deleted the output `files_id`, which `b` reads, and added another. The fix switches
+    // `b` to the new output if that looks like a rename. Each case is the value of `files_id` in
+    // the state, the name and value of the new output, and whether the fix is offered.
     let (arn, string) = ("arn:aws:s3:::shop-files", "text");
     for (recorded, name, value, has_fix) in [
         // The value is unchanged, so the name is irrelevant.
         (arn, "shop", "aws_s3_bucket.b.arn", true),
         // The name is related, but the output no longer holds the bucket's ARN.
         (arn, "shared_files_id", "'other'", false),
-        // For an ordinary string, a more specific name is enough, unless the type differs.
+        // If the old value is just text, adding a prefix to the name looks like a rename, as long
+        // as the new value is still a string.
         (string, "shared_files_id", "'other'", true),
         (string, "shared_files_id", "null", false),
         (string, "shared_files_id", "['a']", false),
-        // Case, separators and one missing letter are only a difference in spelling.
+        // The names only differ in case, separators and one missing letter.
         (string, "FileId", "'other'", true),
         // These names are similar, but suggest a different output.
         (string, "files_ip", "'other'", false),

@@ -1,16 +1,18 @@
 //! Generates each check's help page from the module header of its source file, and tests the
 //! examples in it.
 //!
-//! The header starts with one sentence that says what the check finds, followed by paragraphs on
-//! why it matters. `# Example` contains a fixture that produces findings. `# Fixed` explains what
-//! to do, and contains the files that must change to resolve them. The page omits the fixtures'
-//! state, so the prose must say what has been applied.
+//! A check's header has three parts:
+//!
+//! 1. One sentence that says what the check finds, followed by paragraphs on why it matters.
+//! 2. `# Example`, with a fixture that produces findings. In a fixture, `#- path` starts a file and
+//!    a line of `^^^` marks an expected finding.
+//! 3. `# Fixed`, which explains what to do, and contains the files that must change.
+//!
+//! The page omits the fixtures' state, so the prose must say what has been applied.
 //!
 //! Run `GANTRYCD_REGENERATE=1 cargo test --test unit help_pages` to write the pages and the tables
 //! of finding codes. A new check won't compile until its page exists, so create it first with
 //! `touch docs/checks/CODE.md`.
-//!
-//! In a fixture, `#- path` starts a file and a line of `^^^` marks an expected finding.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -216,7 +218,8 @@ fn render_message(finding: &Finding) -> String {
     format!("```text\n{}\n```", lines.join("\n  "))
 }
 
-/// Renders a section's prose and files, omitting cached state and state in the fixture shorthand.
+/// Renders a section's prose and files. It omits cached state under `.gantrycd`, and state files
+/// that aren't JSON, since those use a shorthand that only tests understand.
 fn render_section(section: &DocSection) -> Vec<String> {
     let mut parts = section.prose.clone();
     for (path, text) in &section.files {
@@ -226,6 +229,7 @@ fn render_section(section: &DocSection) -> Vec<String> {
             Some((_, "tfstate")) => continue,
             _ => "hcl",
         };
+        // Keep the carets, but drop the text after them.
         let underlined = replace_marks(text, |mark| {
             Some(mark.trim_end_matches(|c| c != '^').to_owned())
         });
@@ -260,7 +264,7 @@ fn render_tables(docs: &[CheckDoc]) -> String {
 }
 
 #[test]
-fn generated_pages_are_up_to_date() {
+fn generated_help_page_of_every_check_is_up_to_date() {
     const TABLE_DELIMITERS: [&str; 2] = ["<!-- table of codes -->\n", "<!-- end -->\n"];
     let docs: Vec<_> = ALL.iter().map(CheckDoc::from_check).collect();
     // The expected contents of each check's page, and of the index with its tables.
@@ -336,7 +340,8 @@ fn examples_produce_exactly_their_marked_findings_before_and_after_the_fix() {
         let findings = doc.run_checks(check, &Fixture::new(&before));
         let codes: BTreeSet<_> = findings.iter().map(|it| it.code).collect();
         assert!(codes.contains(check.code), "{codes:?}");
-        // Some examples destroy a bucket, but a page shows only the findings of its own check.
+        // `check_page` asserts that a fixture's findings match its `^^^` marks. Some examples also
+        // destroy a bucket, so `data-loss` findings are ignored except on that check's own page.
         let check_page = if check.code == "data-loss" {
             gantrycd_support::fixture::check
         } else {

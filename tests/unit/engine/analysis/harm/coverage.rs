@@ -2,8 +2,9 @@
 //! lists a *gap*, with a reason, for those that couldn't be checked.
 //!
 //! Expected reports are written as `COMPARED/TOTAL`, followed by `; REASON COUNT CAUSES` for each
-//! gap. For example, `0/1; unknown-value 1 var.v` means that the only resource wasn't compared,
-//! because `var.v` is unknown.
+//! gap: how many resources it affects, and any variables, files or providers at fault. For
+//! example, `0/1; unknown-value 1 var.v` means that the only resource wasn't compared, because
+//! `var.v` is unknown.
 
 mod names;
 mod removed_inputs;
@@ -82,6 +83,7 @@ fn existing_resource_is_counted_as_checked_only_if_its_next_apply_is_predictable
         "#}
     };
     let random = "resource \"random_id\" \"r\" {}\n";
+    // In every case, the state contains the queue `jobs`.
     for (configuration, expected) in [
         // The queue is known to be kept, replaced or destroyed, respectively.
         (queue(r#"name = "jobs""#), "1/1"),
@@ -92,7 +94,7 @@ fn existing_resource_is_counted_as_checked_only_if_its_next_apply_is_predictable
             queue("name = random_id.r.hex") + random,
             "0/1; unknown-value 1",
         ),
-        // The state confirms that the default is in use.
+        // The variable's default matches the name in the state, so it is taken to be in use.
         (
             queue("name = var.v") + &variable(r#"default = "jobs""#),
             "1/1",
@@ -126,7 +128,8 @@ fn existing_resource_is_counted_as_checked_only_if_its_next_apply_is_predictable
         );
     }
 
-    // The same rules apply to a variable that determines `count`.
+    // The same rules apply to a variable that determines `count`. The state now has the queue as
+    // `aws_sqs_queue.q[0]`.
     let counted = queue("count = var.v\n  name = \"jobs\"");
     let state = QUEUE_STATE.replacen(".q", ".q[0]", 1);
     for (default, expected) in [
@@ -143,7 +146,7 @@ fn existing_resource_is_counted_as_checked_only_if_its_next_apply_is_predictable
 }
 
 #[test]
-fn unchecked_new_resource_reports_which_information_is_missing() {
+fn coverage_report_says_why_a_new_resource_could_not_be_checked() {
     let jobs = queue(r#"name = "jobs""#);
     let vpc = indoc! {r#"
         resource "aws_vpc" "v" {
@@ -166,7 +169,8 @@ fn unchecked_new_resource_reports_which_information_is_missing() {
             PROVIDER.replace(r#"region = "eu-west-1""#, "") + &jobs,
             "0/1; unknown-scope 1; no-state 0",
         ),
-        // With an emulator as the endpoint, the ARN can't be predicted, so only state would help.
+        // The provider gets an `endpoints` block for an emulator. The ARN then can't be predicted,
+        // so only state would help.
         (
             PROVIDER.replace(
                 "region",
@@ -212,7 +216,7 @@ fn unchecked_new_resource_reports_which_information_is_missing() {
     // Once the stack has state, nothing is missing for the queue or the two new VPCs.
     assert_eq!(describe_coverage(&(jobs + vpc), Some(QUEUE_STATE)), "3/3");
 
-    // State doesn't help with a type for which there is no rule to compare a new resource.
+    // gantrycd-ls has no rule for comparing a new DNS zone, so it is unchecked even with state.
     let zone = "resource \"aws_route53_zone\" \"z\" { name = \"shop.example\" }\n";
     assert_eq!(
         describe_coverage(zone, Some(RANDOM_ID_STATE)),
@@ -221,7 +225,7 @@ fn unchecked_new_resource_reports_which_information_is_missing() {
 }
 
 #[test]
-fn resources_with_nothing_to_compare_are_left_out_of_the_total() {
+fn ignored_and_non_cloud_resources_are_left_out_of_the_coverage_total() {
     // None of these manages a cloud object, except the last, which has opted out.
     let configuration = indoc! {r#"
         resource "random_id" "a" {}
@@ -247,8 +251,8 @@ fn resources_in_a_missing_module_are_counted_as_unchecked() {
         "#}
     };
     // The registry modules `m` and `n` aren't installed, and the directory of `o` doesn't exist.
-    // `m` counts as the two cloud resources in its state. The others have none, and count as one
-    // each.
+    // `m` counts as two resources, the queue and the VPC in its state. `n` and `o` have nothing in
+    // the state, so each counts as one.
     let calls = call("m", "acme/m/aws") + &call("n", "acme/n/aws") + &call("o", "./gone");
     let state = format!("module.m.{QUEUE_STATE}\nmodule.m.aws_vpc.v\nmodule.m.{RANDOM_ID_STATE}");
     assert_eq!(

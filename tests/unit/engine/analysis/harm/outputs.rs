@@ -1,8 +1,8 @@
 //! Tests how changes to the outputs of stack `a` affect the downstream stack `b`.
 //!
-//! [`stacks`] builds each fixture. It sets `local.x` in `b` to an expression, called the *read*, in
-//! which `remote` stands for the outputs of `a`. Most tests then pass [`assert_worst_finding`] the
-//! expected `SEVERITY CODE: part of the message`.
+//! [`stacks`] builds each fixture. Stack `b` always declares `local.x`, whose expression is called
+//! the *read*. For example, the read `remote.groups.old` gives `local.x` the value of `groups.old`
+//! in the outputs of `a`. Most tests then check the result with [`assert_worst_finding`].
 //!
 //! In the fixtures, `#- path` starts a file. A state has one line per resource instance, with
 //! attributes as `arn=…` or `.NAME=…` (`untaggable` means that it has no tags), and one
@@ -45,8 +45,8 @@ const TERRAGRUNT_BACKEND: &str = indoc! {r#"
     }
 "#};
 
-/// Builds a fixture with the stacks `a` and `b`, each given as `[configuration, state]`. In `b`,
-/// `local.x` is set to the expression `read`.
+/// Builds a fixture with the stacks `a` and `b`, each given as `[configuration, state]`. In `read`,
+/// the word `remote` is replaced with the `wiring`'s way to refer to the outputs of `a`.
 fn stacks(wiring: Wiring, [a, a_state]: [&str; 2], read: &str, [b, b_state]: [&str; 2]) -> String {
     let (outputs, files) = match wiring {
         Wiring::RemoteState => (
@@ -173,6 +173,7 @@ fn deleted_security_group_is_not_reported_if_a_variable_default_disables_its_rul
     let overridden_default = indoc! {r#"
         variable "name" { default = "x" }
         resource "aws_s3_bucket" "b" { bucket = var.name }"#};
+    // Each case is the default of `var.access`, more code or files for `b`, and the finding.
     for (default, extra, expected) in [
         (false, "", NO_FINDING),
         (true, "", "error destroys-parent"),
@@ -227,8 +228,8 @@ fn deleted_topic_is_not_reported_if_its_subscription_moves_to_another_topic() {
     }
 }
 
-/// Two buckets. `logs` has a notification configuration, and a bucket can only have one, so a
-/// second is reported as `same-slot`.
+/// Two buckets, of which `logs` has a notification configuration. A bucket can only have one, so a
+/// second is reported as `same-slot`, the code for two resources that manage the same setting.
 const BUCKETS: &str = indoc! {r#"
     resource "aws_s3_bucket" "logs" { bucket = "logs" }
     resource "aws_s3_bucket" "other" { bucket = "other" }
@@ -262,7 +263,7 @@ const SAME_BUCKETS: &str = r#"{ k = aws_s3_bucket.logs.id, l = "other" }"#;
 const MAY_CHANGE: &str = "warning same-slot: an output that the next apply of stack `a` may change";
 
 #[test]
-fn conflict_through_an_output_is_only_a_warning_if_the_output_may_change() {
+fn conflict_over_a_bucket_name_read_from_an_output_is_a_warning_if_the_output_may_change() {
     for wiring in WIRINGS {
         for (value, read, expected) in [
             // `k` is `logs`, which already has a notification, while `l` has none.
@@ -274,6 +275,7 @@ fn conflict_through_an_output_is_only_a_warning_if_the_output_may_change() {
                 "remote.buckets.k",
                 "error same-slot",
             ),
+            // `k` is still `logs` in the state, but is about to become `other`.
             (
                 r#"{ k = "other", l = "other" }"#,
                 "remote.buckets.k",
@@ -298,7 +300,7 @@ fn conflict_through_an_output_is_only_a_warning_if_the_output_may_change() {
 }
 
 #[test]
-fn new_resource_is_checked_against_the_replacement_of_a_bucket_in_an_output() {
+fn two_notifications_still_conflict_if_both_follow_their_bucket_to_a_new_name() {
     // `a` renames the bucket, and its notification follows. The one that `b` adds through the
     // output would end up on the same bucket.
     let a = indoc! {r#"
@@ -367,7 +369,7 @@ fn renamed_bucket_breaks_a_new_consumer_only_if_it_hardcodes_the_old_name() {
 }
 
 #[test]
-fn new_resource_is_not_assumed_to_use_the_old_id_in_a_changing_output() {
+fn deleted_security_group_breaks_a_new_consumer_only_if_it_hardcodes_the_id() {
     // `a` deletes the group `old`, and points its output at `new`. The HCL comment in `b` mentions
     // the old ID, which must not be mistaken for a use of it.
     let a = indoc! {r#"
@@ -393,7 +395,7 @@ fn new_resource_is_not_assumed_to_use_the_old_id_in_a_changing_output() {
 }
 
 #[test]
-fn output_value_is_traced_through_a_typed_module_variable() {
+fn conflict_is_found_when_an_upstream_output_passes_through_a_typed_module_variable() {
     for ty in [
         "map(string)",
         "object({ k = string, m = optional(bool) })",
@@ -434,7 +436,8 @@ fn terragrunt_input_uses_the_dependency_output_unless_it_may_be_overridden() {
         let start = text.replace("inputs = {", "inputs = merge({");
         format!("{}, {other})\n", start.trim_end())
     };
-    // The second notification is only reported if `var.x` is known to be the bucket `logs`.
+    // `b` adds a second notification to the bucket `logs`. That is only reported if its input `x`
+    // is known to hold the dependency's output (`is_known`).
     for (text, is_known) in [
         // Mock outputs only apply if the dependency has no real ones.
         (with_argument("mock_outputs = { buckets = {} }"), true),
@@ -497,6 +500,8 @@ fn changed_output_shape_only_breaks_consumers_that_rely_on_the_old_shape() {
 #[test]
 fn changed_output_type_breaks_an_id_or_arn_argument_that_needs_the_old_type() {
     let (string, list, map) = (r#""x""#, r#"["x"]"#, r#"{ a = "x" }"#);
+    // Each case is the output's old and new value, the argument in `b` that uses it, and whether
+    // that argument breaks.
     for (before, after, line, is_broken) in [
         (string, list, "role_arn = local.x", true),
         (string, list, "subnet_ids = [local.x]", true),
@@ -507,7 +512,8 @@ fn changed_output_type_breaks_an_id_or_arn_argument_that_needs_the_old_type() {
         (string, list, "subnet_ids = local.x", false),
         (list, map, "subnets = values(local.x)", false),
         (list, r#"toset(["x"])"#, "subnets = local.x", false),
-        // One name is a known exception to the naming rule, and the other suggests no type.
+        // `linked_database_id` is a known exception to the naming rule, and `content` suggests no
+        // type.
         (string, list, "linked_database_id = local.x", false),
         (string, list, "content = local.x", false),
     ] {
@@ -562,7 +568,7 @@ fn terragrunt_can_pass_any_collection_to_a_string_variable() {
 }
 
 #[test]
-fn list_outputs_that_shrink_together_do_not_break_a_consumer() {
+fn consumer_that_indexes_one_list_output_by_another_is_not_broken_if_both_shrink() {
     let state = indoc! {r#"
         output.names=["a","b"]
         output.ids=["x","y"]"#};
@@ -574,8 +580,7 @@ fn list_outputs_that_shrink_together_do_not_break_a_consumer() {
             }"#},
         NO_RESOURCES,
     ];
-    // `ids` shrinks to one element. That only breaks `b` if `names` is known to keep both of its
-    // own.
+    // `ids` shrinks to one element. That only breaks `b` if `names` is known to still have two.
     for (names, expected) in [
         (r#"["a"]"#, NO_FINDING),
         (r#"split(",", timestamp())"#, NO_FINDING),
@@ -631,13 +636,13 @@ fn downstream_stack_is_replanned_only_when_the_upstream_state_changes() {
     };
     assert_eq!(step(&mut workspace), (true, vec![Severity::Error]));
 
-    // Editing the output in `a` only makes the conflict uncertain.
+    // Pointing `k` at the other bucket in `a` only makes the conflict uncertain.
     let owner = fixture.path("a/main.tf");
     let edited = bucket_owner(r#"{ k = "other", l = "other" }"#);
     workspace.open_document(&owner, Source::new(&edited));
     assert_eq!(step(&mut workspace), (false, vec![Severity::Warning]));
 
-    // Applying that edit changes what `b` reads, which resolves the conflict.
+    // Once the state of `a` has the new value too, `b` reads it, which resolves the conflict.
     let state = fixture.path("a/terraform.tfstate");
     let a_state = BUCKETS_STATE.replace(r#""k":"logs""#, r#""k":"other""#);
     std::fs::write(&state, state_json("a", &a_state)).unwrap();
@@ -706,6 +711,8 @@ fn removed_output_that_reaches_a_third_stack_is_listed_as_unchecked() {
         r#"output "vpc" { value = "v" }"#,
         r#"output "other" { value = 1 }"#,
     );
+    // Each case is the configuration of `a`, the output that `c` reads, and what is listed as
+    // unchecked for `c`.
     for (a, name, expected) in [
         (removed, "y", &["`y` in stack `b`"][..]),
         (removed, "z", &[]),
@@ -730,10 +737,10 @@ fn removed_output_that_reaches_a_third_stack_is_listed_as_unchecked() {
 }
 
 /// The output `s` loses every key but `prod`, and what `b` reads depends on `var.env`, whose
-/// default the pipeline may override. Unless the state backs up that default, the read is listed as
-/// unchecked instead of being reported.
+/// default the pipeline may override. Unless the output has the key `dev` in the state, the read is
+/// listed as unchecked instead of being reported.
 #[test]
-fn output_key_chosen_by_a_variable_default_is_checked_only_if_it_is_in_the_state() {
+fn removing_an_output_key_read_via_a_variable_default_is_reported_only_if_the_key_is_in_state() {
     let b = [r#"variable "env" { default = "dev" }"#, NO_RESOURCES];
     let (plain, secret) = (
         r#"output "s" { value = { prod = 1 } }"#,

@@ -128,7 +128,7 @@ impl EditSession {
                 new.name
             );
         }
-        // If the duplicates have changed, the diff lists some shared object.
+        // If the duplicates have changed, the diff must list an object that stacks share.
         let duplicates = |snapshot: &Snapshot| -> BTreeSet<String> {
             snapshot.duplicates().map(|it| format!("{it:?}")).collect()
         };
@@ -210,6 +210,7 @@ impl EditSession {
                     self.write(&to, &text[..text.len() / 2]);
                     self.previous = self.analyzer.update(&mut self.workspace).0;
                 }
+                // Sometimes change one value, so that the copy differs from the original.
                 let text = match self.random.below(3) {
                     0 => text.replacen("localstack", "other", 1),
                     _ => text,
@@ -279,7 +280,8 @@ fn is_state(path: &Path) -> bool {
     path.extension().is_some_and(|it| it == "tfstate")
 }
 
-/// Renders a snapshot as text, so that two can be compared.
+/// Renders a snapshot's stacks, duplicates, dependencies and files as text, so that two snapshots
+/// can be compared.
 fn dump(snapshot: &Snapshot) -> String {
     let mut out = String::new();
     for stack in snapshot.stacks.plan_all() {
@@ -400,6 +402,7 @@ fn mutate_text(random: &mut Random, text: &str) -> String {
     match random.below(4) {
         0 if at < lines.len() => _ = lines.remove(at),
         1 if at < lines.len() => _ = lines[at].pop(),
+        // The example has realms such as `localstack-alice`, so this can change an identity.
         2 if at < lines.len() => lines[at] = lines[at].replace("localstack", "live"),
         _ => lines.insert(at.min(lines.len()), snippet.into()),
     }

@@ -10,7 +10,7 @@ fn number_lines(count: usize) -> Vec<String> {
 }
 
 #[test]
-fn diff_collapses_into_one_range_only_beyond_the_edit_limit() {
+fn diff_collapses_into_one_range_only_beyond_2000_added_and_deleted_lines() {
     let old = number_lines(20_000);
     let mut new = old.clone();
     // Change lines 5, 15, 25 and so on. Each is a deletion and an addition, so this just reaches

@@ -11,7 +11,7 @@ use gantrycd_support::tools::wait_until_cacheable;
 use indoc::indoc;
 
 #[test]
-fn cached_stack_keeps_its_original_fileset_result_when_planned_later() {
+fn fileset_in_a_cached_stack_returns_the_files_that_existed_when_it_was_cached() {
     let fixture = Fixture::new(indoc! {r#"
         #- a/main.tf
         terraform {

@@ -11,7 +11,7 @@ use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn only_the_tf_or_tofu_file_that_the_tool_reads_has_findings() {
+fn file_has_no_findings_if_the_stack_uses_its_tf_or_tofu_counterpart_instead() {
     // Both forms cause a finding, because `a/b` is not a valid value for this tag.
     let hcl = indoc! {r#"
         resource "aws_vpc" "v" {

@@ -1,6 +1,8 @@
 //! Tests for updating the analysis after a change, and for the `Draft`, which answers editor
-//! requests until that update is done. To be fast, a draft only *plans* (evaluates the resources
-//! of) the stacks that a request needs.
+//! requests until that update is done.
+//!
+//! To *plan* a stack is to evaluate its resources and predict its next apply. That is the slow
+//! part, so a draft only plans the stacks that a request needs.
 //!
 //! In a fixture, `#- path` starts a file. Each line of a state is a resource address and its ARN.
 
@@ -61,13 +63,15 @@ fn partial_snapshot_contains_only_the_requested_stack_and_reflects_edits() {
     draft.workspace.open_document(&path, Source::new(text));
     draft.update();
     let snapshot = draft.plan_only([StackId::new("b")].into());
+    // `rows` are a stack's resource instances, and `planned_claim` is the identity of the object
+    // that one will manage after the next apply.
     let queue = &snapshot.stacks.plan_at(0).rows[0];
     // The edit replaced the resource with a data source, so `b` will no longer manage the queue.
     assert!(queue.planned_claim().is_none());
 }
 
 #[test]
-fn completion_and_value_hover_in_a_draft_do_not_plan_any_stack() {
+fn completion_and_value_hover_do_not_plan_any_stack_while_an_update_is_pending() {
     let stack = |number| {
         formatdoc! {r#"
             #- s{number}/main.tf
@@ -99,7 +103,7 @@ fn completion_and_value_hover_in_a_draft_do_not_plan_any_stack() {
         draft.workspace.open_document(&path, Source::new(text));
         draft.update();
         let snapshot = draft.snapshot();
-        // Our identity and realm tag keys are completed, but references aren't.
+        // `gan` completes to the two `gantrycd:` tag keys, but references aren't completed.
         assert_eq!(ide::completion(snapshot, &path, end_of("gan")).len(), 2);
         assert_eq!(ide::completion(snapshot, &path, end_of("local.")), []);
         let hover = |word| {
@@ -107,7 +111,7 @@ fn completion_and_value_hover_in_a_draft_do_not_plan_any_stack() {
                 String::new()
             })
         };
-        // A local can be shown without planning, unlike a resource.
+        // A local has a hover, but the resource doesn't, since that would need planning.
         assert!(hover("local.").is_some());
         assert_eq!(hover("aws_"), None);
         let unplanned = snapshot
@@ -175,6 +179,7 @@ fn dependency_points_to_the_new_address_after_the_upstream_resource_is_renamed()
         owners(&analyzer.update(&mut workspace).0),
         ["aws_sqs_queue.a", "aws_sqs_queue.b"]
     );
+    // Rename `aws_sqs_queue.a` to `aws_sqs_queue.z` in the state.
     let path = fixture.path("owner/terraform.tfstate");
     let state = gantrycd_support::fixture::state_json("owner", &owner_state(["z", "b"]));
     std::fs::write(&path, state).unwrap();

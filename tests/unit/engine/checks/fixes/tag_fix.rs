@@ -1,5 +1,6 @@
 //! Tests for the quick fixes that resolve a duplicate with a tag. They either opt the resource out
 //! of duplicate detection, or set a *realm*, which distinguishes objects that have the same ID.
+//! The first test covers `sanitize_realm`, which turns a string into a valid realm.
 //!
 //! In a fixture, `#- path` starts a file and `$0` is the cursor. Each line of a state is a resource
 //! address and its ARN.
@@ -35,8 +36,8 @@ fn invalid_strings_are_sanitized_into_valid_realms() {
     );
 }
 
-/// States in which `a` and `b` manage the same bucket. The VPC's account shows that `a` uses an
-/// emulator, in which case a realm is offered too.
+/// States in which `a` and `b` manage the same bucket. The realm fix is meant for emulators, so `a`
+/// also has a VPC in the account `000000000000`, which shows that it uses one.
 const STATES: &str = indoc! {"
 
     #- a/terraform.tfstate
@@ -271,8 +272,9 @@ fn fix_names_the_realm_after_the_stack() {
 }
 
 #[test]
-fn tag_fix_is_not_offered_if_it_would_be_unsafe_or_have_no_effect() {
-    // Lists the fixes at the cursor that add a tag, by filtering out the others.
+fn fix_that_adds_a_tag_is_not_offered_where_the_tag_cannot_be_added_or_has_no_effect() {
+    // Lists the fixes at the cursor that add a tag, by filtering out the others. Below, `[""; 0]`
+    // is the empty list.
     let tag_fixes = |text: &str| {
         let mut titles = actions(&format!("#- a/main.tf\n{text}{STATES}"));
         titles.retain(|title| !title.starts_with("Ignore ") && !title.starts_with("Read "));
@@ -325,7 +327,7 @@ fn tag_fix_is_not_offered_if_it_would_be_unsafe_or_have_no_effect() {
         }
     "#};
     assert_eq!(tag_fixes(&format!("{provider}{}", block(""))), [""; 0]);
-    // An edit that hasn't been applied yet already resolves the duplicate.
+    // The bucket has just been given a realm, which will resolve the duplicate once it is applied.
     let realm = r#"tags = { "gantrycd:resource-identity-realm" = "x" }"#;
     assert_eq!(tag_fixes(&block(realm)), [""; 0]);
     // This resource type doesn't support tags, so only the ignore comment is offered.

@@ -2,9 +2,6 @@
 //! introduce a problem.
 //!
 //! In a fixture, `#- path` starts a file. Each line of a state is a resource address and its ARN.
-//! An accepted edit is described by the predicted action for each resource, such as `[Keep,
-//! Create]`. `Forget` means that a `removed` block drops the resource from the state without
-//! destroying it.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -27,8 +24,11 @@ fn edit(snapshot: &Snapshot, [path, old, new]: [&str; 3]) -> Edit {
     )
 }
 
-/// Validates a `[path, old, new]` edit. Returns the reason if it is rejected, and otherwise the
-/// predicted action for every resource, after checking that a fresh analysis agrees.
+/// Validates a `[path, old, new]` edit, and returns the reason if it is rejected.
+///
+/// If it is accepted, returns the predicted action for each resource instance (*row*) in all
+/// stacks, such as `[Keep, Create]`, after checking that a fresh analysis agrees. `Forget` means
+/// that a `removed` block drops the resource from the state without destroying it.
 fn outcome(fixture: &Fixture, change: [&str; 3]) -> String {
     let actions = |snapshot: &Snapshot| {
         let rows = snapshot
@@ -71,13 +71,15 @@ const STACKS: &str = indoc! {r#"
 "#};
 
 #[test]
-fn harmful_edit_is_rejected_with_a_description_of_its_effect() {
+fn fix_that_would_break_a_stack_is_rejected_with_the_reason() {
     let replaced = "the next apply in stack `a` would replace `module.m.aws_s3_bucket.b`";
     let duplicate = r#"resource "aws_s3_bucket" "new" { bucket = "shop-files" }"#;
     // Each case is a `[path, old, new]` edit and the start of its outcome.
     for (change, expected) in [
+        // Both edits rename the bucket `shop-files`.
         (["m/main.tf", "files", "logs"], replaced),
         (["a/terraform.tfvars", "shop", "web"], replaced),
+        // The address becomes `aws_s3_bucket.new`, without a `moved` block.
         (
             ["b/main.tf", "own", "new"],
             "the next apply in stack `b` would destroy `aws_s3_bucket.own`",
@@ -95,7 +97,7 @@ fn harmful_edit_is_rejected_with_a_description_of_its_effect() {
             ["b/main.tf", "# end", duplicate],
             "`aws_s3_bucket.new` in stack `b` would ",
         ),
-        // For comparison, a new bucket with an unused name is accepted.
+        // For comparison, a new bucket with the unused name `web-files` is accepted.
         (
             ["b/main.tf", "# end", &duplicate.replace("shop", "web")],
             "[Keep, Keep, Create]",
@@ -107,7 +109,7 @@ fn harmful_edit_is_rejected_with_a_description_of_its_effect() {
 }
 
 #[test]
-fn edit_is_rejected_if_terraform_would_refuse_the_result() {
+fn fix_is_rejected_if_terraform_would_refuse_the_resulting_configuration() {
     let moved = |from: &str, to: &str| {
         formatdoc! {"
             moved {{
@@ -163,14 +165,15 @@ fn edit_is_rejected_if_terraform_would_refuse_the_result() {
 }
 
 #[test]
-fn replacing_a_module_call_with_a_removed_block_is_accepted() {
+fn fix_that_replaces_a_module_call_with_a_removed_block_passes_validation() {
+    // The text of the whole `module "m"` block in `a`.
     let call = &STACKS[STACKS.find("module ").unwrap()..STACKS.find("\n#- a/terraform").unwrap()];
     let change = ["a/main.tf", call, &removed_block("module.m")];
     assert_eq!(outcome(&Fixture::new(STACKS), change), "[Forget, Keep]");
 }
 
 #[test]
-fn validation_reevaluates_an_edited_terragrunt_unit() {
+fn fix_validation_reevaluates_an_edited_terragrunt_unit() {
     let unit = indoc! {r#"
         #- m/main.tf
         variable "name" {}
@@ -196,11 +199,12 @@ fn validation_reevaluates_an_edited_terragrunt_unit() {
     let replaced = "the next apply in stack `a` would replace `aws_s3_bucket.b`";
     for (change, expected) in [
         (["a/terragrunt.hcl", "# end", &kept], "[Keep, Forget]"),
-        // The placeholder `CODE` is not valid HCL.
+        // The generated file contains only the placeholder `CODE`, which is not valid HCL.
         (
             ["a/terragrunt.hcl", "# end", generate],
             "the code generated for stack `a` would have a syntax error",
         ),
+        // Both edits rename the bucket.
         (["a/terragrunt.hcl", "shop", "web"], replaced),
         (["m/main.tf", "var.name", r#""web""#], replaced),
     ] {
@@ -210,7 +214,7 @@ fn validation_reevaluates_an_edited_terragrunt_unit() {
 
 #[test]
 #[cfg(unix)]
-fn validation_covers_stacks_that_symlink_the_edited_file() {
+fn fix_validation_covers_stacks_that_symlink_the_edited_file() {
     // The variable file lives in `b`, and `a` reads it through a symlink.
     let fixture = Fixture::new(&STACKS.replace("a/terraform.tfvars", "b/terraform.tfvars"));
     let [target, link] = ["b/terraform.tfvars", "a/terraform.tfvars"].map(|it| fixture.path(it));
@@ -222,7 +226,7 @@ fn validation_covers_stacks_that_symlink_the_edited_file() {
 }
 
 #[test]
-fn validation_ignores_the_saved_plan_of_an_edited_stack() {
+fn fix_validation_ignores_the_saved_plan_of_an_edited_stack() {
     // The saved plan for `b` predates the edit, and says that nothing changes.
     let values = serde_json::json!({ "arn": "arn:aws:s3:::own", "bucket": "own" });
     let resource = serde_json::json!({
@@ -239,6 +243,7 @@ fn validation_ignores_the_saved_plan_of_an_edited_stack() {
         snapshot.stacks.plan_at(1).plan.is_some(),
         "`b` should use the saved plan"
     );
+    // The edit changes the address to `aws_s3_bucket.new`, without a `moved` block.
     let failure = try_edits(&snapshot, &[edit(&snapshot, ["b/main.tf", "own", "new"])]).err();
     assert_eq!(
         failure.unwrap().to_string(),
@@ -246,10 +251,11 @@ fn validation_ignores_the_saved_plan_of_an_edited_stack() {
     );
 }
 
-/// An edit is self-contained if it only changes comments or one resource's gantrycd tags, or
-/// replaces an unreferenced resource with a data source and a `removed` block.
+/// Validation doesn't need to plan the stack again if the edits are *contained*: they only change
+/// comments or one resource's gantrycd tags, or replace an unreferenced resource with a data source
+/// and a `removed` block.
 #[test]
-fn only_self_contained_edits_can_be_validated_without_planning() {
+fn fix_validation_skips_planning_only_for_edits_that_cannot_affect_other_blocks() {
     let main = indoc! {r#"
         #- main.tf
         # note
@@ -269,6 +275,7 @@ fn only_self_contained_edits_can_be_validated_without_planning() {
     let block = |keyword: &str, name: &str| format!(r#"{keyword} "aws_sqs_queue" "{name}" {{}}"#);
     let as_data_source =
         |name: &str| block("data", name) + "\n" + &removed_block(&format!("aws_sqs_queue.{name}"));
+    // Each case replaces the first occurrence of `old` in the file with `new`.
     for (old, new, is_contained) in [
         // Only a comment changes.
         ("note", "other note", true),
@@ -278,16 +285,16 @@ fn only_self_contained_edits_can_be_validated_without_planning() {
         ("# note", "locals {}", false),
         // This looks like a comment, but is text in a heredoc.
         ("# name", "# other name", false),
-        // A comment or one of our tags is added inside a block.
+        // A comment or a gantrycd tag is added inside a block.
         ("  tags", "  # note\n  tags", true),
         (
             "Team",
             r#""gantrycd:resource-identity" = "null", Team"#,
             true,
         ),
-        // The tag isn't one of ours.
+        // The value of the `Team` tag changes, which isn't a gantrycd tag.
         ("shop", "web", false),
-        // The tag is ours, but the output reads this resource's tags.
+        // A gantrycd tag changes, but the output reads that resource's tags.
         ("old", "new", false),
         // An unreferenced resource becomes a data source.
         (
@@ -312,7 +319,7 @@ fn only_self_contained_edits_can_be_validated_without_planning() {
 /// `tag:Vpc=main` is a tag in the state. Stack `b` finds the VPC by that tag, but nothing looks up
 /// the role.
 #[test]
-fn new_tag_needs_full_validation_if_a_data_source_finds_the_resource_by_tags() {
+fn fix_that_adds_a_tag_needs_full_validation_if_a_data_source_finds_the_resource_by_tags() {
     let vpc = "arn=arn:aws:ec2:eu-west-1:111122223333:vpc/vpc-0a0a0a0a .id=vpc-0a0a0a0a";
     let fixture = Fixture::new(&formatdoc! {r#"
         #- a/main.tf
@@ -326,6 +333,7 @@ fn new_tag_needs_full_validation_if_a_data_source_finds_the_resource_by_tags() {
         data.aws_vpc.v {vpc} tag:Vpc=main
     "#});
     let snapshot = fixture.snapshot();
+    // Each edit inserts the opt-out tag before the tag `key`.
     for (key, is_contained) in [("Vpc", false), ("Role", true)] {
         let new = format!(r#""gantrycd:resource-identity" = "null", {key}"#);
         let edits = [edit(&snapshot, ["a/main.tf", key, &new])];

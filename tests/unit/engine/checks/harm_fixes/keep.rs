@@ -4,7 +4,8 @@
 //!
 //! In a fixture, `#- path` starts a file, `'` stands for `"`, and `ACCOUNT` for a region and
 //! account. Each line of a state is a resource address followed by its attributes, as in `arn=…` or
-//! `.vpc_id=…`.
+//! `.vpc_id=…`. `BUCKET` is such a line for the bucket `shop-files`, and `SHARES_BUCKET` is a stack
+//! `b` that also manages it.
 
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
@@ -48,10 +49,11 @@ fn call(name: &str, arguments: &str) -> String {
     "}
 }
 
-/// Applies the fix, and lists the blocks in the edited file: `FROM > TO` for `moved`, and `FROM`
-/// for `removed`. Returns `None` if no fix is offered.
+/// Applies the fix to stack `a`, given its configuration, its state and the other files. Returns
+/// `None` if no fix is offered.
 ///
-/// The arguments are the configuration of `a`, its state, and the other files.
+/// The result lists the blocks in the edited file. For example, `x > y, z` is a `moved` block from
+/// `x` to `y`, followed by a `removed` block for `z`.
 #[track_caller]
 fn blocks_after_fix(main: &str, state: &str, others: &str) -> Option<String> {
     let fixed = fix_harm(&workspace(main, state, others))?;
@@ -84,10 +86,13 @@ fn fix_adds_one_removed_block_for_a_whole_deleted_module_call() {
         }
         #- a/outer/main.tf
     "};
+    // Each case is the configuration of `a`, the key's address prefix in the state, and the address
+    // in the new `removed` block.
     for (main, module, expected) in [
         // A `removed` block can't name instance keys, so they are dropped.
         ("", "module.key.", "module.key"),
         ("", "module.key['x'].module.inner[0].", "module.key"),
+        // The deleted call was inside `outer`, which remains but is now empty.
         (
             outer,
             "module.outer['x'].module.key.",
@@ -122,6 +127,8 @@ fn no_removed_block_is_offered_for_a_module_call_that_is_still_needed() {
 fn fix_adds_a_moved_block_for_a_renamed_module_call() {
     let each = |name, key| call(name, &format!("for_each = toset(['{key}'])\nname = 'app'"));
     let beside_other = call("new", "name = 'app'") + &call("other", "name = 'other'");
+    // Each case is the configuration of `a`, the key's address prefix in the state, and the new
+    // `moved` block. The alias is still `app`, which shows that the call was renamed.
     for (main, module, expected) in [
         (
             call("new", "name = 'app'"),
@@ -187,7 +194,7 @@ fn fix_moves_a_redeclared_resource_out_of_a_deleted_module_call() {
 }
 
 #[test]
-fn fix_adds_removed_blocks_for_related_resources_too() {
+fn fix_that_keeps_a_deleted_resource_also_adds_removed_blocks_for_related_resources() {
     // The alias is kept along with its key.
     assert_eq!(
         key_blocks_after_fix("", "").unwrap(),
@@ -218,8 +225,8 @@ fn no_fix_is_offered_if_it_would_keep_a_bucket_but_not_its_contents() {
     // The bucket, which `b` also manages, contains one object.
     let state =
         format!("{BUCKET} .bucket=shop-files\naws_s3_object.o['x'] .bucket=shop-files .key=x");
-    // A block that is still declared can't be named in a `removed` block, so this one would still
-    // destroy the object.
+    // Normally the fix keeps both. But here the S3 object's block remains, with no instances. A
+    // `removed` block can't name a declared resource, so the object would still be destroyed.
     let declared = "resource 'aws_s3_object' 'o' { for_each = toset([]) }";
     assert_eq!(
         blocks_after_fix("", &state, SHARES_BUCKET).unwrap(),

@@ -7,6 +7,7 @@
 //!
 //! In a fixture, `#- path` starts a file, `$0` is the cursor and `'` stands for `"`. Each line of a
 //! state is a resource address followed by its attributes, as in `arn=…` or `.name=…`.
+//! `actions` returns the titles of the quick fixes at the cursor, and `[""; 0]` is the empty list.
 
 use gantrycd_support::fixture::{Fixture, actions};
 use indoc::{formatdoc, indoc};
@@ -60,6 +61,7 @@ fn no_opt_out_is_offered_in_either_stack_while_an_apply_destroys_the_object() {
         actions(&workspace(&format!("$0{renamed}"), BUCKET, SHARES_BUCKET)),
         [""; 0]
     );
+    // The same, with the cursor in `b`.
     let in_consumer = SHARES_BUCKET.replace("resource", "$0resource");
     assert_eq!(actions(&workspace(&renamed, BUCKET, &in_consumer)), [""; 0]);
 
@@ -99,6 +101,7 @@ fn no_opt_out_is_offered_in_either_stack_while_an_apply_breaks_a_data_source() {
 
 #[test]
 fn new_duplicate_that_would_fail_to_apply_is_offered_a_comment_but_not_a_tag() {
+    // `a` adds a bucket that `b` has already created.
     let new = format!("$0{}", bucket("bucket = 'shop-files'"));
     let offered = actions(&workspace(&new, NO_RESOURCES, SHARES_BUCKET));
     assert_eq!(
@@ -193,7 +196,7 @@ fn opt_out_added_in_the_same_edit_does_not_hide_a_destroyed_object() {
 /// In these cases, the bucket in `a` is either kept or may well be a different object than the one
 /// in `b`.
 #[test]
-fn opt_out_is_honored_without_evidence_that_a_shared_bucket_is_destroyed() {
+fn opt_out_suppresses_a_duplicate_unless_the_shared_bucket_is_known_to_be_destroyed() {
     let ignored = IGNORE.to_owned() + &bucket("bucket = 'new'");
     for (main, state) in [
         // The bucket isn't renamed.
@@ -203,8 +206,8 @@ fn opt_out_is_honored_without_evidence_that_a_shared_bucket_is_destroyed() {
         ),
         // The stack uses an emulator.
         (ignored.clone() + EMULATOR, BUCKET.to_owned()),
-        // Another resource has a realm tag, which separates objects with equal IDs. The bucket has
-        // no tags, so the comment may stand in for that realm.
+        // Another resource is in the realm `dev` (`all-realm=` sets that tag in `tags_all`). The
+        // bucket can't be tagged, so its ignore comment may mean that it is in that realm too.
         (
             ignored.clone(),
             format!("{BUCKET} untaggable\naws_x.y all-realm=dev"),

@@ -2,10 +2,13 @@
 //! and other uses of a value. The *realm* tag separates objects that have the same ID. It can't
 //! contain `/`, so a fix changes `shop/web` to `shop-web`.
 //!
-//! In a fixture, `#- path` starts a file and `$0` is the cursor. `workspace(main, state, others)`
-//! builds stack `a` plus other files, with `'` standing for `"`. `BUCKET` is the state of
-//! `aws_s3_bucket.b`, which another stack also manages (`SHARES_BUCKET`). `fix_harm` applies the
-//! fix that saves the bucket from destruction, and returns the edited file on one line.
+//! In a fixture, `#- path` starts a file and `$0` is the cursor. These come from the parent module:
+//!
+//! - `workspace(main, state, others)` builds stack `a` plus other files, with `'` standing for `"`.
+//! - `BUCKET` is the state of `aws_s3_bucket.b`, and `SHARES_BUCKET` is a stack that also manages
+//!   that bucket.
+//! - `fix_harm` applies the fix that saves the bucket from destruction, and returns the edited file
+//!   on one line.
 
 use gantrycd_support::fixture::{actions, check_action};
 use indoc::{formatdoc, indoc};
@@ -32,6 +35,8 @@ fn fix_that_prevents_a_destroy_corrects_existing_moved_and_import_blocks() {
     let renamed = "resource 'aws_s3_bucket' 'c' { bucket = 'shop-files' }\n";
     let removed = "removed { from = aws_s3_bucket.b lifecycle { destroy = false } }";
     let (a_to_b, b_to_c) = (moved("a", "b"), moved("b", "c"));
+    // Each case is the configuration before and after the fix. The bucket is `b` in the state, and
+    // most cases rename it to `c`.
     for (before, after) in [
         // A search and replace from `b` to `c` also changed an earlier move, so the fix restores
         // it.
@@ -83,7 +88,7 @@ fn realm_fix_edits_the_tag_instead_of_a_local_that_is_used_elsewhere() {
           tags = { "gantrycd:resource-identity-realm" = local.team }
         }
     "#};
-    // While only the tag uses the local, the fix edits the local.
+    // While only the tag uses the local, the fix changes the local to `"shop-web"`.
     check_action(
         &format!("#- main.tf\n{main}"),
         "Change the realm",
@@ -168,7 +173,7 @@ fn realm_fix_is_not_offered_if_it_would_force_a_replacement() {
 }
 
 #[test]
-fn tag_is_not_fixed_if_other_code_reads_it_by_key() {
+fn malformed_realm_tag_has_no_fix_if_other_code_reads_it_by_key() {
     // Each case is a tag with a malformed value or a misspelled key, and the title of its fix.
     for (key, value, title) in [
         (
@@ -183,6 +188,7 @@ fn tag_is_not_fixed_if_other_code_reads_it_by_key() {
             locals {{ tags = {{ a = 1, {key:?} = {value:?} }} }}
             resource "aws_sqs_queue" "q" {{ tags = local.tags }}
         "#};
+        // An output uses the expression, in which `KEY` stands for the tag's key.
         for (expression, has_fix) in [
             ("local.tags[KEY]", false),
             ("lookup(local.tags, KEY, 1)", false),

@@ -85,9 +85,9 @@ fn predict(name_in_state: &str, body: &str) -> Prediction {
 }
 
 #[test]
-fn topic_name_from_an_expression_is_uncertain_unless_it_provably_matches_or_differs() {
+fn topic_replacement_is_uncertain_if_the_name_cannot_be_compared_with_the_state() {
     for (name_in_state, name, expected) in [
-        // The expression evaluates to the name in the state, or is null and so leaves it alone.
+        // The expression evaluates to the name in the state, or is null, which keeps that name.
         ("orders", "var.name", SAME),
         ("orders", "null", SAME),
         ("orders", r#"sensitive("orders")"#, SAME),
@@ -146,7 +146,8 @@ fn name_prefix_that_does_not_match_the_existing_name_forces_replacement() {
 
 #[test]
 fn renamed_topic_is_replaced_despite_an_unknown_provider_or_region() {
-    // An unknown region could move the topic, so an unchanged name is uncertain in that case.
+    // The topic is `orders` in the state, so `sales` always replaces it. If it keeps its name, only
+    // an unknown `region` makes the prediction uncertain, since that could move the topic.
     for (name, unknown_argument, expected) in [
         ("orders", "provider = aws.each[var.unset]", SAME),
         ("sales", "provider = aws.each[var.unset]", DIFFERS),

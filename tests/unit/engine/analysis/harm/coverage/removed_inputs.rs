@@ -22,9 +22,9 @@ type Files = BTreeMap<String, String>;
 struct BreakingChange {
     /// The code of the expected finding.
     code: &'static str,
-    /// Stack `a`.
+    /// Stack `a`, whose next apply causes the problem.
     cause: StackSpec,
-    /// Stack `b`.
+    /// Stack `b`, which that apply breaks.
     affected: StackSpec,
 }
 
@@ -36,7 +36,7 @@ struct StackSpec {
     /// The value of `var.name`, which is set in `terraform.tfvars`.
     name: &'static str,
     /// The block's entry in the state, if any: an address, followed by attributes as `arn=…` or
-    /// `.ATTRIBUTE=…`.
+    /// `.ATTRIBUTE=…`. For an output, it is `output.NAME`.
     state: &'static str,
 }
 
@@ -252,6 +252,7 @@ struct Damage<'a> {
     reason: GapReason,
 }
 
+/// Lists the ways to damage each of `files`, depending on what kind of file it is.
 fn list_damages(files: &Files) -> Vec<Damage<'_>> {
     use GapReason::*;
     let mut damages = Vec::new();
@@ -305,10 +306,11 @@ fn analyze(files: &Files, code: &str) -> (bool, Coverage) {
 }
 
 #[test]
-fn missing_or_broken_file_never_hides_a_finding_silently() {
+fn finding_hidden_by_a_missing_or_corrupt_file_is_explained_in_the_coverage_report() {
     let mut hidden_count = 0;
     let mut hidden_silently = Vec::new();
-    // Only the first case runs unless `GANTRYCD_SLOW_TESTS` is set.
+    // `full_or(slow, quick)` returns its first argument if `GANTRYCD_SLOW_TESTS=1`. A quick run
+    // steps by 8, so it only tests the first case.
     for &BreakingChange {
         code,
         cause,

@@ -3,7 +3,7 @@
 //!
 //! Two stacks declare identical resources, one of each type. Each resource that the report counts
 //! as compared with other stacks must then be part of a finding, unless the provider tables in
-//! `src/identity` say that a second one is harmless.
+//! `src/identity` say that a duplicate of its type is harmless.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::read_to_string;
@@ -58,8 +58,8 @@ fn list_types(provider: &str) -> BTreeSet<String> {
 
 /// Returns a resource block that sets every argument that identifies the object to `value`.
 fn resource_block(resource_type: &str, value: &str) -> String {
-    // Besides the arguments that make up the ID, set those that say which setting or list of
-    // another object the resource manages, since resources can also overlap there.
+    // Some resources manage part of another object, such as a bucket's policy, and *overlap* if
+    // they manage the same part. Set the arguments that name that part, as well as those in the ID.
     let overlap_arguments = OverlapType::find(resource_type)
         .into_iter()
         .flat_map(|it| it.naming_attributes());
@@ -80,7 +80,7 @@ fn resource_block(resource_type: &str, value: &str) -> String {
 }
 
 #[test]
-fn duplicate_of_any_resource_type_is_reported_unless_harmless_or_unchecked() {
+fn harmful_duplicate_is_reported_for_every_resource_type_that_is_counted_as_checked() {
     for (provider, arguments) in PROVIDERS {
         let types = list_types(provider);
         let blocks = types
@@ -103,7 +103,7 @@ fn duplicate_of_any_resource_type_is_reported_unless_harmless_or_unchecked() {
         });
         let snapshot = Fixture::new(&text.concat()).snapshot();
 
-        // Collect the resource instances (*rows*) on either side of any conflict.
+        // Collect the resource instances (*rows*) that cause a conflict or are affected by one.
         let mut reported = BTreeSet::new();
         for finding in checks::run(&snapshot, &Default::default()) {
             let conflict = finding.conflict.iter();
@@ -120,9 +120,11 @@ fn duplicate_of_any_resource_type_is_reported_unless_harmless_or_unchecked() {
         let mut missed = Vec::new();
         for row in stack.rows.indices() {
             let resource_type = &stack.address(row).resource_type;
-            // A duplicate is harmless if the table says so (`second_resource`), if both stacks set
-            // an authoritative list to the same entries, or if stacks can share the setting until
-            // one of them destroys it.
+            // A duplicate is harmless in three cases:
+            // - `second_resource`: the table gives a reason why it is.
+            // - `List` and `clears`: the resource owns a whole list, such as a role's members, and
+            //   both stacks set the same entries.
+            // - `Shares`: stacks can share the setting until one of them destroys it.
             let is_harmless = ResourceType::find(resource_type).second_resource.is_some()
                 || overlap_uses_of_row(&stack.overlap_uses, row)
                     .iter()

@@ -40,7 +40,7 @@ fn unknown_argument_that_could_name_a_removed_object_is_listed_as_unchecked() {
             true,
         ),
         (r#"data "aws_sns_topic" "n" { name = var.x }"#, true),
-        // The known suffix, the type and the known service each rule out the topic.
+        // None of these can be the topic: a name that ends in `-orders`, a bucket, and an SQS ARN.
         (
             r#"data "aws_sns_topic" "n" { name = "${var.x}-orders" }"#,
             false,
