@@ -1,10 +1,11 @@
-//! Tests what the findings for a duplicate (an object that several resources manage) say about the
-//! next apply, and which fixes they offer. Most tests edit stack `a`, which shares an object with
-//! stack `owner`.
+//! Tests *duplicates*, which are objects that several resources manage: when one is detected, what
+//! its findings say about the next apply, and which fixes they offer. Most tests edit stack `a`,
+//! which shares an object with stack `owner`.
 //!
 //! In the fixtures, `'` stands for `"`, `#- path` starts a file, `$0` is the cursor, and `^^^`
-//! marks an expected finding with part of its message. A state has one line per resource: its
-//! address, then its ARN and flags such as `tainted`.
+//! marks an expected finding with part of its message. A configuration can contain `#- path` lines
+//! to add further files. A state has one line per resource: its address, then its ARN and flags
+//! such as `tainted`. A *note* is a finding with the severity `information`.
 
 mod keep_fix;
 mod read_fix;
@@ -52,7 +53,9 @@ const REMOVED: &str = indoc! {"
     }
 "};
 
+/// The finding when applying `a` destroys the shared bucket.
 const DESTROYS: &str = "error: The next apply destroys a bucket managed by stack `owner`";
+/// The start of the finding when the next apply safely ends the duplicate.
 const RESOLVES: &str = "information: This bucket is also managed by stack `owner` until";
 
 /// Returns [`OWNER`] and stack `a`, which has the configuration `main` and `state` in its state.
@@ -94,7 +97,7 @@ fn finding_titles(main: &str, state: &str) -> String {
 }
 
 #[test]
-fn deleting_the_block_of_a_shared_bucket_is_reported_in_both_configurations() {
+fn deleting_the_block_of_a_shared_bucket_is_reported_in_both_stacks() {
     check_without_data_loss(indoc! {r#"
         #- a/main.tf
         terraform {
@@ -113,8 +116,8 @@ fn deleting_the_block_of_a_shared_bucket_is_reported_in_both_configurations() {
     "#});
 }
 
-/// Returns stack `a`, which has a bucket in its state, and stack `b`, which has a new block for it.
-/// `in_a` and `in_b` are added to their configurations.
+/// Returns stack `a`, which has the bucket `logs` in its state but no block for it, and stack `b`,
+/// which has a new block for it. `in_a` and `in_b` are added to their configurations.
 fn handed_over_bucket(in_a: &str, in_b: &str) -> String {
     let block = bucket("bucket = 'logs'");
     with_owner(
@@ -128,7 +131,7 @@ fn handed_over_bucket(in_a: &str, in_b: &str) -> String {
 }
 
 #[test]
-fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
+fn deleting_a_bucket_that_another_stack_imports_is_reported_until_a_removed_block_keeps_it() {
     let import = indoc! {"
         import {
           to = aws_s3_bucket.b
@@ -176,7 +179,7 @@ fn a_deleted_block_is_reported_if_another_stack_imports_the_object() {
 }
 
 #[test]
-fn variable_default_is_not_trusted_if_any_tfvars_file_sets_the_variable() {
+fn name_from_a_variable_default_is_not_a_duplicate_if_a_tfvars_file_sets_the_variable() {
     let stack = bucket("bucket = var.name")
         + indoc! {"
             variable 'name' {
@@ -205,7 +208,7 @@ fn variable_default_is_not_trusted_if_any_tfvars_file_sets_the_variable() {
 }
 
 #[test]
-fn deleted_duplicate_in_one_stack_is_reported_at_the_remaining_block() {
+fn deleting_one_of_two_blocks_for_a_bucket_is_reported_at_the_remaining_block() {
     check_without_data_loss(indoc! {r#"
         #- main.tf
         locals {}
@@ -224,8 +227,10 @@ fn destruction_is_reported_even_if_no_fix_can_keep_the_object() {
           value = aws_s3_bucket.b[*].id
         }
     "};
+    // Each case is the configuration of `a`, and the bucket's line in its state.
     for (main, instance) in [
-        // A `removed` block can't name a single instance.
+        // The state has the instance `y`, which `for_each` no longer lists. A `removed` block can't
+        // name a single instance.
         (
             bucket("for_each = toset(['x'])"),
             BUCKET.replace(".b", ".b['y']"),
@@ -283,7 +288,7 @@ fn duplicate_that_the_next_apply_safely_resolves_is_only_a_note() {
 }
 
 #[test]
-fn duplicate_is_not_called_resolved_if_the_removal_is_uncertain_or_blocked() {
+fn duplicate_is_not_reported_as_resolved_if_its_removal_is_uncertain_or_would_fail() {
     for (main, severity, note) in [
         // Without `destroy`, the effect depends on whether Terraform or OpenTofu runs, and nothing
         // in the workspace says which.
@@ -326,7 +331,7 @@ fn renaming_an_iam_user_that_another_stack_manages_is_an_error() {
 }
 
 #[test]
-fn uncertain_or_invalid_edit_is_not_reported_as_a_destruction() {
+fn shared_bucket_is_not_reported_as_destroyed_if_the_edit_may_never_take_effect() {
     let default = indoc! {"
         variable 'v' {
           default = 0
@@ -373,7 +378,7 @@ fn uncertain_or_invalid_edit_is_not_reported_as_a_destruction() {
 }
 
 #[test]
-fn fix_keeps_the_object_with_a_removed_block() {
+fn quick_fix_prevents_destroying_a_shared_bucket_by_adding_a_removed_block() {
     let in_module = format!("module.m['k'].{BUCKET}");
     let without_destroy = indoc! {"
         removed {
@@ -400,18 +405,19 @@ fn fix_keeps_the_object_with_a_removed_block() {
             &in_module,
             REMOVED.replace("aws_s3_bucket.b", "module.m"),
         ),
-        // A disabled resource is replaced, and an existing `removed` block is corrected.
+        // The fix replaces a disabled resource, and corrects `destroy = true`.
         (bucket("count = 0"), BUCKET, REMOVED.into()),
         (REMOVED.replace("false", "true"), BUCKET, REMOVED.into()),
+        // The fix adds the missing `lifecycle` block, after a blank line.
         (
             without_destroy.into(),
             BUCKET,
             REMOVED.replace("  life", "\n  life"),
         ),
     ] {
-        // The comment gives every file a line ending for the fix to copy. The cursor goes where the
-        // finding is: on the `resource` or `removed` block if there is one, or else on the first
-        // line.
+        // Each file starts with the line `# first`, so that it has a line ending for the fix to
+        // copy. The cursor goes where the finding is: on the block if it starts with `resource` or
+        // `removed` (hence "re"), or else on the first line.
         let first = if before.starts_with("re") {
             "# first\n$0"
         } else {
@@ -497,7 +503,8 @@ fn new_resource_that_duplicates_an_object_is_reported_before_its_first_apply() {
 /// The note for a role that has the same name as the owner's, but whose account is unknown.
 const UNKNOWN_SCOPE: &str = "information: This role has the same name as one in stack `owner`";
 
-/// A directory without either may be a scratch folder that is never deployed.
+/// A directory with neither a state nor a remote backend may be a scratch folder that is never
+/// deployed.
 #[test]
 fn a_duplicate_without_a_state_or_a_remote_backend_is_a_note() {
     for setup in [PROVIDER, &BACKEND.replace("s3", "local")] {
@@ -587,6 +594,7 @@ fn new_resource_with_an_uncertain_arn_is_not_reported_as_a_duplicate() {
         (format!("{with_backend}#- copy/main.tf\n{with_backend}"), ""),
     ] {
         let found = finding_titles(&main, state);
+        // At most, a note points out that two roles have the same name.
         assert!(found.is_empty() || found == UNKNOWN_SCOPE, "{main}{found}");
     }
 }
@@ -617,7 +625,7 @@ fn each_module_instance_uses_the_region_of_its_provider_instance() {
 }
 
 #[test]
-fn inferred_account_is_dropped_when_a_module_resource_switches_provider() {
+fn account_inferred_from_a_resource_is_discarded_when_that_resource_switches_provider() {
     let role = resource("aws_iam_role.r", "name = 'shop'");
     let vpc = resource("aws_vpc.v", "");
     let main = formatdoc! {"
@@ -652,7 +660,8 @@ fn import_id_from_a_variable_default_is_not_trusted_in_a_named_workspace() {
           id = var.id
         }
     "};
-    // Each case is the directory of the state, and the number of instances that the import adds.
+    // Each case is the directory of the state, and the number of instances that the import adds. A
+    // named workspace such as `dev` may override the default, so the import is skipped there.
     for (directory, expected) in [("a", 1), ("a/terraform.tfstate.d/dev", 0)] {
         let files = format!("{OWNER}#- a/main.tf\n{main}#- {directory}/terraform.tfstate\n{VPC}\n");
         let snapshot = Fixture::new(&files.replace('\'', "\"")).snapshot();
@@ -661,6 +670,7 @@ fn import_id_from_a_variable_default_is_not_trusted_in_a_named_workspace() {
             .plan_all()
             .find(|it| it.state.is_some())
             .unwrap();
+        // `rows` lists all of the stack's resource instances, and `records` those in its state.
         let instances_not_in_state = stack.rows.len() - stack.records().len();
         assert_eq!(instances_not_in_state, expected, "{directory}");
     }
@@ -696,7 +706,7 @@ fn only_the_arguments_that_locate_a_state_decide_whether_stacks_share_it() {
 }
 
 #[test]
-fn stack_is_not_reported_as_a_duplicate_of_its_own_copies() {
+fn copy_of_a_stacks_own_state_or_code_is_not_reported_as_a_duplicate() {
     let main = bucket("bucket = 'shop'") + BACKEND;
     let empty = "{'version': 4, 'serial': 1, 'lineage': 'empty', 'resources': []}";
     for more in [
@@ -740,6 +750,7 @@ fn stacks_with_one_state_are_reported_as_shared_state_instead_of_duplicates() {
               backend 'local' { path = '../s.tfstate' }
             }
         "};
+    // The same bucket, but at the address `aws_s3_bucket.c`.
     let renamed = main.replace("'b'", "'c'");
     let files = formatdoc! {"
         #- a/main.tf
@@ -779,7 +790,7 @@ fn bucket_that_is_new_in_two_stacks_is_reported_in_both() {
 /// A *realm* is a tag that separates objects with the same ID. Both stacks change theirs from
 /// `blue` to `green`, so the bucket is a duplicate both before and after the apply.
 #[test]
-fn a_duplicate_that_changes_its_realm_is_reported_once() {
+fn duplicate_is_reported_once_per_stack_if_both_stacks_switch_to_the_same_realm() {
     let stack = |name: &str| {
         formatdoc! {r#"
             #- {name}/main.tf
@@ -816,7 +827,7 @@ fn fix_does_not_write_the_removed_block_into_a_generated_file() {
 }
 
 #[test]
-fn account_is_not_inferred_from_the_state_if_another_provider_names_it() {
+fn default_provider_does_not_take_its_account_from_the_state_if_an_alias_uses_that_account() {
     let findings = |account: &str| {
         let other = formatdoc! {"
             provider 'aws' {{
@@ -839,7 +850,7 @@ fn account_is_not_inferred_from_the_state_if_another_provider_names_it() {
 }
 
 #[test]
-fn set_realm_fix_is_offered_only_for_emulators() {
+fn fix_that_sets_a_realm_tag_is_offered_only_if_the_provider_points_to_an_emulator() {
     let is_offered = |more: &str| {
         let main = format!("$0{}{more}", bucket("bucket = 'shop'"));
         actions(&with_owner(&main, BUCKET))
@@ -873,6 +884,7 @@ fn identity_tag_is_ignored_once_a_fetched_schema_says_the_type_is_untaggable() {
     // Both instances have the same identity tag, so they appear to be one object.
     assert_eq!(analyzer.update(&mut workspace).0.duplicate_count(), 1);
 
+    // Cache a provider schema in which queues have no tags.
     let resources = json!({ "aws_sqs_queue": { "tags": "none", "arn": true } });
     let schema = json!({ "version": 1, "provider": provider, "provider_version": "1.0.0", "resources": resources });
     let directory = fixture.path(&format!(".gantrycd/schemas/{provider}"));
@@ -888,8 +900,8 @@ fn findings_are_updated_when_a_fileset_or_the_tool_version_file_changes() {
     let listed = bucket("for_each = fileset('.', 'buckets/*')") + "#- a/buckets/x\n";
     // A version file selects Terraform, which doesn't read the `.tofu` file with the bucket.
     let only_in_tofu = format!("#- a/bucket.tofu\n{}", bucket(""));
-    // The last column is the number of resources that destroy the bucket before `new_file` exists,
-    // while it exists, and after it has been deleted again.
+    // The last column is the number of resources whose next apply destroys the bucket: before
+    // `new_file` exists, while it exists, and after it has been deleted again.
     for (main, instance, new_file, expected) in [
         (
             listed,
@@ -906,6 +918,8 @@ fn findings_are_updated_when_a_fileset_or_the_tool_version_file_changes() {
             let (snapshot, _) = analyzer.update(&mut workspace);
             // Make sure that the next change gets a later modification time.
             std::thread::sleep(std::time::Duration::from_millis(20));
+            // A conflict is one-sided if particular resources cause it, here by destroying the
+            // bucket.
             snapshot
                 .duplicates()
                 .flat_map(|it| it.one_sided_conflicts())
@@ -921,7 +935,7 @@ fn findings_are_updated_when_a_fileset_or_the_tool_version_file_changes() {
 }
 
 #[test]
-fn apply_is_predicted_to_fail_only_if_its_state_is_known_to_lack_the_object() {
+fn creating_a_duplicate_is_predicted_to_fail_only_if_the_state_shows_the_resource_is_new() {
     let text = indoc! {r#"
         #- old/main.tf
         terraform {

@@ -1,5 +1,6 @@
-//! Tests for `duplicate-identity`, which reports an object that several stacks manage. An object's
-//! *identity* is its ARN or identity tag, plus an optional *realm* tag that separates emulators.
+//! Tests for `duplicate-identity`, which reports an object that several stacks manage, and for the
+//! quick fix that adds an ignore comment. An object's *identity* is its ARN or identity tag, plus
+//! an optional *realm* tag that separates emulators.
 //!
 //! In a fixture, `#- path` starts a file, `$0` is the cursor, and `^^^ CODE: TEXT` expects a
 //! finding on the line above, with the fragment `TEXT` in its message. `check` fails on any other
@@ -37,6 +38,7 @@ fn finding_notes_that_a_module_is_not_installed() {
     let advice = "the module is not installed, so ignore comments in it were not read. Run \
                   `gantrycd-ls refresh --modules`";
     assert_eq!(extra_notes("acme/logs/aws", ""), advice);
+    // The advice is the same if a version file selects Terraform.
     assert_eq!(
         extra_notes("acme/logs/aws", "#- .terraform-version\n1.11.4\n"),
         advice
@@ -218,7 +220,7 @@ fn unknown_tags_do_not_resolve_a_duplicate() {
 }
 
 #[test]
-fn state_overrides_variable_defaults() {
+fn realm_in_the_state_takes_precedence_over_a_variable_default_but_not_over_tfvars() {
     let developer = |name: &str| {
         formatdoc! {r#"
             #- {name}/main.tf
@@ -249,6 +251,7 @@ fn state_overrides_variable_defaults() {
         create = true
     "#};
     let text = [&*developer("alice"), &*developer("bob"), tfvars].concat();
+    // Both queues now get the realm `emu-bob`, so expect a finding on each block.
     let text = text.replace(
         r#"resource "aws_sqs_queue" "q" {"#,
         indoc! {r#"
@@ -417,6 +420,7 @@ fn importing_the_bucket_of_another_stack_is_reported_as_a_takeover() {
         resource "aws_s3_bucket" "x" {{}}
         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: takes over this bucket from stack `b`
         {by_name}{STACK_B}"#});
+    // Importing a different bucket isn't reported.
     let other = import(r#"id = "old-logs""#);
     check(&formatdoc! {r#"
         #- a/main.tf
@@ -448,6 +452,7 @@ fn import_with_for_each_is_reported_only_for_known_matching_ids() {
     let found = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.x[\"logs\"]` in \
                  stack `a` manages";
     check(&format!("{}{STACK_B}", import(r#"toset(["logs"])"#, found)));
+    // `STACK_B` without its `^^^` line.
     let without_finding = STACK_B.lines().filter(|it| !it.starts_with('^'));
     let without_finding: String = without_finding.map(|it| format!("{it}\n")).collect();
     // The import is for another bucket, or its ID is unknown or sensitive.
@@ -464,7 +469,8 @@ fn import_with_for_each_is_reported_only_for_known_matching_ids() {
 /// OpenTofu's `lifecycle { enabled = false }` disables a resource or a module call.
 #[test]
 fn disabling_an_applied_resource_is_reported_as_a_destruction() {
-    for (enabled, what) in [
+    // Each case is the value of `enabled`, and part of the expected message.
+    for (enabled, fragment) in [
         ("false", "stack `a` destroys"),
         ("!local.on", "stack `a` destroys"),
         ("true", "no realm). Note: they overwrite"),
@@ -474,7 +480,7 @@ fn disabling_an_applied_resource_is_reported_as_a_destruction() {
         let other = formatdoc! {r#"
             #- b/main.tf
             resource "aws_s3_bucket" "y" {{}}
-            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {what}
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {fragment}
             #- b/terraform.tfstate
             aws_s3_bucket.y arn=arn:aws:s3:::logs
         "#};
@@ -490,7 +496,7 @@ fn disabling_an_applied_resource_is_reported_as_a_destruction() {
         check_without_data_loss(&formatdoc! {r#"
             #- a/main.tf
             resource "aws_s3_bucket" "x" {{
-            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {what}
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {fragment}
               lifecycle {{
                 enabled = {enabled}
               }}
@@ -511,7 +517,7 @@ fn disabling_an_applied_resource_is_reported_as_a_destruction() {
             {locals}
             #- m/main.tf
             resource "aws_s3_bucket" "x" {{
-            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {what}
+            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: {fragment}
             }}
             #- a/terraform.tfstate
             module.m.aws_s3_bucket.x arn=arn:aws:s3:::logs
@@ -566,7 +572,7 @@ fn removing_a_for_each_key_is_reported_as_a_destruction() {
 }
 
 #[test]
-fn three_addresses_in_two_stacks_are_one_duplicate() {
+fn one_object_at_three_addresses_in_two_stacks_is_reported_at_each_address() {
     check(indoc! {r#"
         #- a/main.tf
         resource "aws_vpc" "x" {}
@@ -585,7 +591,7 @@ fn three_addresses_in_two_stacks_are_one_duplicate() {
 }
 
 #[test]
-fn resource_in_a_shared_module_is_reported_once() {
+fn duplicate_in_a_module_that_both_stacks_call_is_reported_once() {
     check(indoc! {r#"
         #- a/main.tf
         module "m" {
@@ -610,8 +616,9 @@ fn resource_in_a_shared_module_is_reported_once() {
 /// Version 1.0.0 is installed. If that doesn't satisfy the constraint, the next `terraform init`
 /// installs another version, whose contents are unknown.
 #[test]
-fn outdated_installed_module_does_not_predict_the_next_apply() {
-    // `module` is the code of the installed module, and `found` is part of the expected message.
+fn installed_module_is_ignored_if_it_no_longer_satisfies_the_version_constraint() {
+    // `version` is the call's constraint, `module` is the code of the installed module, and `found`
+    // is part of the expected message.
     let installed = |version: &str, module: &str, found: &str| {
         // The finding expected at the module call in `a`, if any.
         let mark = match module {
@@ -650,7 +657,8 @@ fn outdated_installed_module_does_not_predict_the_next_apply() {
         resource "aws_s3_bucket" "x" {{
           {tags}
         }}"#};
-    // The installed module drops the bucket, or gives it a new realm.
+    // The installed module drops the bucket, or gives it a new realm. That effect is predicted
+    // under the constraint `~> 1.0`, but under `~> 2.0` the bucket stays a plain duplicate.
     for (module, found) in [
         ("locals {}", "stack `a` destroys"),
         (&realm, "the next apply resolves the duplicate"),
@@ -717,6 +725,7 @@ fn new_resources_from_an_outdated_installed_module_are_not_duplicates() {
 
 #[test]
 fn duplicate_in_an_installed_module_is_reported_at_the_module_call() {
+    // The comment in the inner module isn't attached to any block, so it has no effect.
     let text = indoc! {r#"
         #- a/main.tf
         module "logs" {
@@ -884,7 +893,8 @@ fn fix_adds_an_ignore_comment_above_the_block() {
 }
 
 #[test]
-fn fix_adds_the_comment_above_other_comments() {
+fn fix_adds_the_ignore_comment_above_existing_comments() {
+    // An indented block below two comments. The fix must copy the indentation.
     let before = "  # tflint-ignore: all\n  # the logs\n  resource \"aws_s3$0_bucket\" \"x\" {}\n";
     check_action(
         &formatdoc! {"
@@ -1000,7 +1010,7 @@ fn half_typed_provider_block_does_not_cause_a_duplicate() {
 }
 
 #[test]
-fn tags_of_a_data_source_are_unknown_even_if_it_filters_by_tags() {
+fn tag_filter_of_a_data_source_is_not_mistaken_for_the_complete_tags_of_its_object() {
     let data = indoc! {r#"
         data "aws_vpc" "v" {
           tags = { Name = "gantrycd" }
@@ -1011,7 +1021,7 @@ fn tags_of_a_data_source_are_unknown_even_if_it_filters_by_tags() {
 }
 
 #[test]
-fn ignore_tags_that_covers_the_realm_creates_a_duplicate() {
+fn ignoring_the_realm_tag_in_the_provider_makes_queues_with_one_arn_duplicates() {
     let count_duplicates = |prefixes: &str| {
         let provider = formatdoc! {r#"
             provider "aws" {{
@@ -1030,7 +1040,7 @@ fn ignore_tags_that_covers_the_realm_creates_a_duplicate() {
 }
 
 #[test]
-fn sensitive_import_id_is_not_reported() {
+fn import_with_a_sensitive_id_is_not_reported_as_a_duplicate() {
     let import = |id: &str| {
         formatdoc! {r#"
             import {{
@@ -1104,6 +1114,7 @@ fn no_duplicate_is_predicted_if_two_provider_blocks_disagree_about_the_realm() {
         }}
     "#};
     let other = "provider \"aws\" {\n}\n";
+    // Only `one` sets the realm, and the order of the blocks mustn't matter.
     check(&stacks_with_different_realms(
         &format!("{one}{other}"),
         "{}",

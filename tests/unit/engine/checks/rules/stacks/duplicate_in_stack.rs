@@ -57,7 +57,7 @@ fn deposed_and_current_object_at_one_address_are_not_reported() {
 }
 
 #[test]
-fn computed_identity_tag_is_reported_before_the_first_apply() {
+fn instances_that_will_share_a_computed_identity_tag_are_reported_before_the_first_apply() {
     check(indoc! {r#"
         #- a/main.tf
         terraform {
@@ -126,6 +126,7 @@ fn copy_of_an_applied_subnet_is_reported_if_the_original_keeps_its_range() {
                  by `aws_subnet.old`\n";
     let range_with_ignore_changes =
         "\"10.0.1.0/24\"\n  lifecycle { ignore_changes = [cidr_block] }";
+    // Each case is the `cidr_block` of the original, and the finding expected on the copy, if any.
     for (old_range, marks) in [
         // The original keeps the range that the copy asks for.
         (r#""10.0.1.0/24""#, marks),
@@ -156,10 +157,10 @@ fn copy_of_an_applied_subnet_is_reported_if_the_original_keeps_its_range() {
     }
 }
 
-/// This is what a copied block looks like before its label is changed. Terraform rejects it, but
-/// the two blocks describe different parameters.
+/// This is what a copied block looks like before it gets its own address. Terraform rejects it, but
+/// the `name` arguments show that the blocks describe different SSM parameters.
 #[test]
-fn blocks_with_the_same_address_but_different_names_are_not_reported() {
+fn two_blocks_with_one_address_are_not_duplicates_if_they_name_different_cloud_objects() {
     // The parameters' ARNs can only be predicted if the account is known, so try both ways.
     for account in ["", r#"allowed_account_ids = ["111122223333"]"#] {
         check(&formatdoc! {r#"

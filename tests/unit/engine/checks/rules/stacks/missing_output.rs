@@ -1,6 +1,7 @@
 //! Tests for `missing-output`, which reports that stack `app` reads an output that stack `net`
-//! doesn't declare. The different forms of reference are in
-//! `tests/real/tools/terraform/outputs.txt`, where they are checked against real plans.
+//! doesn't declare. If the output is still in the state of `net`, that stack also gets a
+//! `breaks-reader` finding. The basic forms of reference are tested against real plans, in
+//! `tests/real/tools/terraform/outputs.txt`.
 //!
 //! In the fixtures, `#- path` starts a file and `$0` is the cursor. A state has one line per entry:
 //! `output.NAME` for an output, or a resource's address and ARN.
@@ -89,7 +90,7 @@ fn comments_inside_a_type_or_reference_do_not_hide_a_missing_output() {
 }
 
 #[test]
-fn output_name_from_a_default_is_ignored_if_the_state_contradicts_it() {
+fn output_name_from_a_variable_default_is_not_checked_if_the_state_shows_another_value() {
     let reader = indoc! {r#"
         variable "name" { default = "old" }
         output "o" { value = local.net[var.name] }
@@ -145,6 +146,7 @@ fn output_is_not_reported_missing_if_the_upstream_stack_is_partly_unreadable() {
 fn reading_the_stacks_own_state_or_an_ignored_data_source_is_not_reported() {
     // Here the data source and the read are part of `net` itself.
     assert!(titles(&[OWNER, REMOTE_STATE, READ, STATE].concat()).is_empty());
+    // Here an ignore comment is inserted above the data source in `app`.
     let comment = "# gantrycd:resource-identity: ignore=true\ndata \"";
     assert!(titles(&stacks(READ, STATE).replace("data \"", comment)).is_empty());
 }
@@ -168,7 +170,7 @@ fn output_is_not_reported_missing_if_any_writer_of_the_state_declares_it() {
 }
 
 #[test]
-fn read_is_not_reported_if_a_tfvars_file_may_disable_it() {
+fn conditional_reference_to_an_output_is_not_reported_if_a_tfvars_file_may_disable_it() {
     let reader = indoc! {r#"
         variable "on" { default = true }
         locals { a = var.on ? local.net.old : 1 }"#};
@@ -177,7 +179,7 @@ fn read_is_not_reported_if_a_tfvars_file_may_disable_it() {
 }
 
 #[test]
-fn reference_is_reported_only_if_terraform_evaluates_its_block() {
+fn reference_to_a_missing_output_is_reported_only_if_terraform_certainly_evaluates_it() {
     let provider = "provider \"aws\" { region = local.net.old }\n";
     let dynamic = indoc! {r#"
         resource "aws_lb" "l" {
@@ -295,6 +297,7 @@ fn rename_fix_is_not_offered_for_a_computed_name_or_a_read_of_several_states() {
           config   = { path = "../${each.key}/terraform.tfstate" }
         }
         locals { a = [for state in data.terraform_remote_state.all : state.outputs.o$0ld] }"#};
+    // The fix is only offered in the second case, whose `for_each` is reduced to `net` alone.
     for (reader, has_fix) in [
         (reads_two_states, false),
         (&reads_two_states.replace(r#", "other""#, ""), true),
@@ -369,10 +372,10 @@ fn incremental_results_match_a_fresh_analysis_after_every_edit() {
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
     let mut steps_with_findings = 0;
     // Apply every ordered pair of edits, one after the other.
-    let pairs = edits.iter().flat_map(|first| {
+    let pairs = edits.iter().flat_map(|first_edit| {
         edits
             .iter()
-            .flat_map(move |second_writer| [first, second_writer])
+            .flat_map(move |second_edit| [first_edit, second_edit])
     });
     for (step, (path, text)) in pairs.enumerate() {
         std::fs::write(fixture.path(path), text).unwrap();
@@ -384,6 +387,7 @@ fn incremental_results_match_a_fresh_analysis_after_every_edit() {
         assert_eq!(found, checks::run(&snapshot, &settings), "step {step}");
         for fresh in fixture.snapshot().stacks.plan_all() {
             let updated = snapshot.stacks.plan(fresh.id);
+            // The outputs that each stack reads and declares must match too.
             assert_eq!(updated.output_reads, fresh.output_reads, "step {step}");
             assert_eq!(updated.outputs, fresh.outputs, "step {step}");
         }

@@ -95,7 +95,7 @@ fn dependency_is_not_reported_unless_it_is_certainly_enabled_and_missing() {
 }
 
 #[test]
-fn units_that_include_one_dependency_share_a_finding() {
+fn missing_dependency_in_an_included_file_is_reported_once_for_all_terragrunt_units() {
     let unit = indoc! {r#"
         include {
           path = "../common.hcl"
@@ -160,6 +160,7 @@ fn findings_after_refresh(owner: &str, key: &str, arguments: &str) -> Vec<Findin
 
 #[test]
 fn reading_the_state_of_a_deleted_or_relocated_stack_is_reported() {
+    // Stack `a` is deleted, or moves to the key `new`, while `b` still reads the key `a`.
     for (owner, reason) in [
         (String::new(), "its configuration has been deleted"),
         (backend("a", "new"), "its backend has changed"),
@@ -178,7 +179,9 @@ fn reading_the_state_of_a_deleted_or_relocated_stack_is_reported() {
 }
 
 #[test]
-fn remote_state_is_not_reported_unless_it_reads_an_abandoned_state() {
+fn remote_state_is_not_reported_unless_it_reads_a_state_that_its_stack_no_longer_writes() {
+    // Each case is the current files of stack `a`, the key that `b` reads, and further arguments of
+    // its data source.
     for (owner, key, arguments) in [
         // A stack still writes the state, even if its directory was renamed.
         (backend("a", "a"), "a", ""),

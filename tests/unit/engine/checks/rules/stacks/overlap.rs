@@ -32,6 +32,7 @@ const GROUP: &str =
 /// The state line of a standalone rule that opens port 22 in [`GROUP`].
 const RULE: &str = "aws_vpc_security_group_ingress_rule.x .security_group_id=sg-1 .ip_protocol=tcp \
                     .from_port=22 .to_port=22 .cidr_ipv4=10.0.0.0/8";
+/// The ID of an Azure resource group.
 const AZURE_GROUP: &str = "/subscriptions/12345678-1234-1234-1234-123456789012/resourceGroups/g";
 
 /// Returns a resource block named `x`. Each `;` in `body` becomes a line break.
@@ -92,9 +93,11 @@ fn assert_conflicts(a: [&str; 2], b: [&str; 2], expected: &str) {
 }
 
 #[test]
-fn comment_or_unused_local_does_not_hide_a_conflict() {
+fn mentioning_the_realm_tag_in_a_comment_or_unused_local_does_not_hide_a_conflict() {
     // Stack `b` adds the notification that `a` already has. Its default tags are unknown, which
     // only matters if they could set a *realm*, the tag that separates objects with the same name.
+    // A keyword search for `gantrycd`, `yamldecode` and `jsondecode` detects that possibility, and
+    // must disregard comments and unused locals.
     let owner = block("aws_s3_bucket_notification", r#"bucket = "logs""#);
     let provider = indoc! {r#"
         provider "aws" {
@@ -139,7 +142,7 @@ fn comment_or_unused_local_does_not_hide_a_conflict() {
 }
 
 #[test]
-fn second_notification_is_reported_only_if_it_is_certainly_for_the_same_bucket() {
+fn second_s3_notification_is_reported_only_if_it_is_certainly_for_the_same_bucket() {
     let setting = |body: &str| block("aws_s3_bucket_notification", body);
     let owner = setting(r#"bucket = "logs""#);
     let in_module = setting("bucket = var.name");
@@ -170,6 +173,7 @@ fn second_notification_is_reported_only_if_it_is_certainly_for_the_same_bucket()
           }
         }
     "#};
+    // Each case is the configuration of `b`, and whether it conflicts with the notification in `a`.
     for (configuration, is_reported) in [
         // The bucket is named directly, or through a module, `for_each` or a data source.
         (owner.clone(), true),
@@ -216,7 +220,7 @@ fn second_notification_is_reported_only_if_it_is_certainly_for_the_same_bucket()
 }
 
 #[test]
-fn conflict_is_reported_only_if_custom_endpoints_point_to_aws() {
+fn bucket_setting_conflict_is_not_reported_if_the_provider_may_use_an_emulator() {
     let owner = block("aws_s3_bucket_notification", r#"bucket = "logs""#);
     let with_provider = |body: &str| {
         formatdoc! {r#"
@@ -226,6 +230,8 @@ fn conflict_is_reported_only_if_custom_endpoints_point_to_aws() {
             }}
             {owner}"#}
     };
+    // Each case is the STS endpoint of `b`, and whether its notification conflicts with that of
+    // `a`.
     for (address, is_reported) in [
         (r#""https://sts.eu-west-1.amazonaws.com""#, true),
         (r#""https://vpce-1.sts.eu-west-1.vpce.amazonaws.com""#, true),
@@ -265,10 +271,11 @@ fn conflict_is_reported_only_if_custom_endpoints_point_to_aws() {
 }
 
 #[test]
-fn reported_effect_depends_on_how_a_shared_setting_is_edited() {
+fn bucket_setting_in_two_stacks_is_reported_as_overwritten_or_destroyed_depending_on_the_edit() {
     let setting = |body: &str| block("aws_s3_bucket_notification", body);
     let owner = setting(r#"bucket = "logs""#);
     let overwrites = "a same-slot overwrites, b same-slot overwrites";
+    // Both states contain the notification. Each case is the new configuration of `b`.
     for (configuration, expected) in [
         // Both stacks keep managing the setting.
         (owner.clone(), overwrites),
@@ -312,7 +319,7 @@ fn reported_effect_depends_on_how_a_shared_setting_is_edited() {
 }
 
 #[test]
-fn role_name_conflicts_within_an_account_even_under_another_path() {
+fn iam_roles_with_one_name_conflict_within_an_account_even_if_their_paths_differ() {
     let role = |path: &str| {
         AWS.to_owned()
             + &block(
@@ -348,6 +355,7 @@ fn role_name_conflicts_within_an_account_even_under_another_path() {
 fn deleting_a_shared_role_policy_is_reported_only_if_its_account_is_certain() {
     let owner = AWS.to_owned() + &block("aws_iam_role_policy", "");
     let recorded = "aws_iam_role_policy.x .role=ci .name=logs";
+    // A copy of the provider block with an alias. Replacing `1111` below changes its account.
     let alias = AWS.replace("{\n", "{\n  alias = \"other\"\n");
     // Stack `b` has deleted the policy's block, and has a second provider. The policy's account is
     // only certain if both providers use the same one.
@@ -414,7 +422,7 @@ fn renaming_a_shared_dns_record_is_reported_as_a_destruction() {
 }
 
 #[test]
-fn inline_rules_are_reported_if_they_certainly_omit_the_rule_of_another_stack() {
+fn inline_security_group_rules_are_reported_if_they_omit_the_rule_of_another_stack() {
     let child = block("aws_vpc_security_group_ingress_rule", "");
     // Returns the braces and body of an inline TCP rule.
     let rule = |port: &str, source: &str| {
@@ -434,6 +442,8 @@ fn inline_rules_are_reported_if_they_certainly_omit_the_rule_of_another_stack() 
               content {content}
             }}"#}
     };
+    // Each case is the body of the security group in `a`, and whether it's reported. Stack `b` has
+    // a standalone rule in that group.
     for (body, is_reported) in [
         // The inline rules of `a` lack port 22 from 10.0.0.0/8, so its apply deletes the rule of
         // `b`.
@@ -502,6 +512,8 @@ fn subnet_is_reported_if_its_apply_removes_a_tag_that_another_stack_adds() {
           }
         }
     "#};
+    // Stack `b` adds the tag `team` to the subnet of `a`. Applying `a` removes the tag, unless the
+    // subnet sets it too or the provider ignores it.
     for (provider, body, expected) in [
         (AWS, "", "a exclusive-list destroys"),
         (AWS, r#"tags = { team = "a" }"#, ""),
@@ -592,12 +604,13 @@ fn destroying_a_security_group_is_reported_if_another_stack_keeps_a_rule_in_it()
 }
 
 #[test]
-fn azure_features_decide_whether_deleting_a_nonempty_group_fails_or_destroys() {
+fn deleting_a_nonempty_azure_resource_group_fails_unless_the_provider_allows_it() {
     let network = format!("{AZURE_GROUP}/providers/Microsoft.Network/virtualNetworks/n");
     let (group, content) = (
         format!("azurerm_resource_group.x .id={AZURE_GROUP}"),
         format!("azurerm_virtual_network.x .id={network}"),
     );
+    // Stack `a` deletes its resource group, which contains the network of stack `b`.
     let owner = [&*block("azurerm_virtual_network", ""), &content];
     for (features, effect) in [
         ("", "fails"),
@@ -622,7 +635,8 @@ fn azure_features_decide_whether_deleting_a_nonempty_group_fails_or_destroys() {
             &format!("a destroys-parent {effect}"),
         );
     }
-    // An association shares its subnet's ID, but deleting it doesn't delete the subnet.
+    // By contrast, a route table association contains nothing. It shares its subnet's ID, but
+    // deleting it doesn't delete the subnet.
     let subnet = format!("{network}/subnets/s");
     let association = format!("azurerm_subnet_route_table_association.x .id={subnet}");
     assert_conflicts(
@@ -656,6 +670,7 @@ fn duplicate_bucket_lists_its_shared_settings_in_the_same_finding() {
         [&shared, BUCKET],
         "a duplicate-identity overwrites, b duplicate-identity overwrites",
     );
+    // Here `b` hasn't created either resource yet.
     let fixture = Fixture::new(&workspace([&shared, BUCKET], [&shared, ""]));
     let findings = checks::run(&fixture.snapshot(), &Default::default());
     assert_eq!(findings.len(), 2);
@@ -699,6 +714,7 @@ fn hover_on_each_conflicting_resource_names_the_other() {
         block("aws_security_group", "ingress = []"),
         block("aws_vpc_security_group_ingress_rule", ""),
     );
+    // The cursor is on the block in `a` or in `b`, and `other` is the address that the hover names.
     for (a, b, other) in [
         ("$0", "", "aws_vpc_security_group_ingress_rule.x"),
         ("", "$0", "aws_security_group.x"),
@@ -708,6 +724,7 @@ fn hover_on_each_conflicting_resource_names_the_other() {
             [&format!("{b}{child}"), RULE],
         ))
         .unwrap();
+        // Search the text after this label, without its Markdown escapes.
         let (_, line) = text.split_once("Conflicts with").unwrap();
         assert!(line.replace('\\', "").contains(other), "{text}");
     }
@@ -815,6 +832,7 @@ fn ignore_changes_is_advised_only_if_the_iam_binding_is_in_the_state() {
         #- b/terraform.tfstate
         google_project_iam_member.it .project=shop .role=roles/viewer .member=group:b@shop.example
     "#};
+    // The same stacks, but `a` has a local state that contains the binding.
     let applied = text.replace("gcs", "local")
         + "#- a/terraform.tfstate\ngoogle_project_iam_binding.it .project=shop .role=roles/viewer\n";
     for (text, start) in [

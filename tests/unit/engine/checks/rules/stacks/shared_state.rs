@@ -4,6 +4,9 @@
 //! In a fixture, `#- path` starts a file, and a state lists one resource per line. Fixtures are
 //! concatenated from parts, so a part without a `#- path` line continues the previous file.
 //! "Workspace" in a test's name means a Terraform workspace.
+//!
+//! Expected findings are written as `STACK SEVERITY EFFECT`, followed by `(cause)` for the stack
+//! whose apply does the damage. `""` means that there are none.
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
@@ -25,8 +28,7 @@ const USES_VARIABLE: &str = "resource \"terraform_data\" \"v\" { input = var.v }
 /// The state of stack `a`, which contains the bucket `audit`.
 const STATE: &str = "#- a/terraform.tfstate\naws_s3_bucket.audit arn=arn:aws:s3:::audit\n";
 
-/// The findings when the stacks share a state, but no resource is known to be destroyed. See
-/// [`check`] for the notation.
+/// The findings when the stacks share a state, but no resource is known to be destroyed.
 const WARNINGS: &str = "a warning overwrites, b warning overwrites";
 /// The findings when applying `b` destroys a resource that `a` declares.
 const B_DESTROYS: &str = "a error destroys, b error destroys (cause)";
@@ -78,9 +80,7 @@ fn findings(text: &str) -> Vec<Finding> {
     findings
 }
 
-/// Asserts the findings for the fixture made of `parts`. Each is written as `STACK SEVERITY
-/// EFFECT`, followed by `(cause)` for the stack whose apply does the damage. `""` means that there
-/// are none.
+/// Asserts the findings for the fixture made of `parts`.
 #[track_caller]
 fn check(parts: &[&str], expected: &str) {
     let text = parts.concat();
@@ -93,7 +93,7 @@ fn check(parts: &[&str], expected: &str) {
 }
 
 #[test]
-fn warning_becomes_an_error_once_the_state_is_available() {
+fn shared_backend_key_is_a_warning_without_state_and_an_error_once_state_shows_a_loss() {
     check(&[&pair(S3)], WARNINGS);
     check(&[&pair(S3), STATE], B_DESTROYS);
     check(&[&pair(S3), &cached_state("b", "lineage-1")], B_DESTROYS);
@@ -169,6 +169,7 @@ fn finding_is_an_error_only_if_a_resource_is_sure_to_be_destroyed() {
           lifecycle { destroy = false }
         }
     "};
+    // The block `audit`, with its bucket renamed to `copy`.
     let replaced = AUDIT.replace(r#"= "audit""#, r#"= "copy""#);
     for (blocks, expected) in [
         // Stack `b` keeps the bucket `audit`, by declaring, moving or forgetting it.
@@ -196,6 +197,7 @@ fn local_backend_that_points_to_the_state_of_another_directory_is_reported() {
         ],
         B_DESTROYS,
     );
+    // This relative path is a different file in each directory.
     check(&[&pair(r#"backend "local" { path = "own.tfstate" }"#)], "");
 }
 
@@ -214,7 +216,8 @@ fn partial_backend_is_reported_only_if_its_full_location_is_known() {
         &[&partial, key_of_a, "#- b/y.tfbackend\nkey = \"k\"\n"],
         "a@x warning overwrites, b@y warning overwrites",
     );
-    // The prefix may be passed to `terraform init`, so only equal lineages prove a shared state.
+    // A GCS backend's `prefix` may be passed to `terraform init`, so only equal lineages prove a
+    // shared state.
     let without_prefix = pair(r#"backend "gcs" { bucket = "states" }"#);
     check(&[&without_prefix, STATE], "");
     check(
@@ -271,7 +274,7 @@ fn copied_stack_is_reported_only_if_its_resources_or_their_values_differ() {
         ],
         "",
     );
-    // A different default, variable file or module does.
+    // A different default (`v = 2`), variable file or module (`n`) does.
     check(
         &[&original, &stack("b", S3, &blocks.replace("= 1", "= 2"))],
         WARNINGS,
@@ -335,6 +338,7 @@ fn copies_that_differ_only_in_a_yaml_file_are_reported() {
 
 #[test]
 fn copies_that_name_a_resource_after_their_directory_are_reported() {
+    // The bucket is named after the stack's directory.
     let named = AUDIT.replace(r#"= "audit""#, "= basename(abspath(path.module))");
     let both = stack("a", S3, &named) + &stack("b", S3, &named);
     check(&[&both], WARNINGS);
@@ -370,7 +374,7 @@ fn differences_in_unused_locals_and_variables_are_ignored() {
 }
 
 #[test]
-fn saving_a_yaml_file_updates_the_finding() {
+fn finding_is_updated_when_a_yaml_file_that_a_stack_reads_changes() {
     let blocks = "resource \"terraform_data\" \"x\" { input = local.c }\n";
     let fixture = Fixture::new(&copies(blocks, ["1", "1"]));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
@@ -492,8 +496,9 @@ fn directories_that_select_different_workspaces_are_not_reported() {
 }
 
 #[test]
-fn directory_designed_for_workspaces_is_not_assumed_to_use_the_default_one() {
-    // A prefix suggests named workspaces, unless the default workspace turns out to have state.
+fn directory_that_appears_to_use_named_workspaces_is_not_assumed_to_share_the_default_state() {
+    // A `workspace_key_prefix` suggests named workspaces, unless the default workspace turns out to
+    // have state.
     let prefixed = pair(&S3.replace("key =", "workspace_key_prefix = \"p\"\nkey ="));
     check(&[&prefixed], "");
     check(&[&prefixed, STATE], B_DESTROYS);
@@ -534,6 +539,7 @@ fn backends_with_placeholder_values_are_not_reported() {
               key = "k"
             }"#},
     ] {
+        // A real name is reported, but not one that is waiting to be filled in.
         check(&[&pair(&backend.replace("NAME", "states"))], WARNINGS);
         for name in ["UPDATE_ME", "your bucket", "..."] {
             check(&[&pair(&backend.replace("NAME", name))], "");

@@ -14,9 +14,9 @@ use indoc::formatdoc;
 
 use super::{BACKEND, BUCKET, REMOVED, bucket, finding_titles, resource, with_owner};
 
-/// Opens `a/storage.tf` with each of `texts` in turn, with `instance` in the stack's state. Returns
-/// two versions of the last text: one with `$0` at the finding, and one with its fix applied.
-/// Returns `None` if the file has no finding.
+/// Simulates editing `a/storage.tf`, whose successive contents are `texts`, while `instance` is in
+/// the stack's state. Returns two versions of the final text: one with `$0` at the finding, and one
+/// with its fix applied. Returns `None` if the file has no finding.
 fn after_edits(instance: &str, texts: &[&str]) -> Option<(String, String)> {
     // The module in `a/m` declares the bucket too, for a test that calls it.
     let files = format!(
@@ -45,7 +45,7 @@ fn after_edits(instance: &str, texts: &[&str]) -> Option<(String, String)> {
 }
 
 #[test]
-fn the_finding_and_its_fix_stay_where_the_block_was() {
+fn finding_for_a_deleted_block_and_its_fix_appear_where_the_block_was() {
     let (block, above, below) = (
         bucket(""),
         "variable 'a' {}\n\n",
@@ -88,7 +88,7 @@ fn finding_for_a_module_resource_appears_where_the_deleted_call_was() {
 }
 
 #[test]
-fn fix_adds_a_moved_block_if_the_object_has_a_new_address() {
+fn fix_adds_a_moved_block_instead_of_a_removed_block_if_the_resource_was_only_renamed() {
     // The resource is renamed, or switches to `for_each`.
     for (block, to) in [
         (

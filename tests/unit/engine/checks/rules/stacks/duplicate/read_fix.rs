@@ -13,7 +13,7 @@ use indoc::{formatdoc, indoc};
 use super::{BACKEND, BUCKET, REMOVED, VPC, bucket, finding_titles, resource, with_owner};
 
 #[test]
-fn fix_adds_a_removed_block_if_the_remote_state_may_contain_the_object() {
+fn data_source_fix_also_adds_a_removed_block_if_the_backend_may_hold_a_newer_state() {
     let before = format!("$0{}#- a/backend.tf\n{BACKEND}", bucket("bucket = 'shop'"));
     let after = formatdoc! {r#"
         data "aws_s3_bucket" "b" {{
@@ -32,7 +32,7 @@ fn fix_adds_a_removed_block_if_the_remote_state_may_contain_the_object() {
 }
 
 #[test]
-fn import_is_reported_as_a_takeover_and_the_fix_deletes_it() {
+fn importing_a_duplicate_is_a_takeover_and_the_data_source_fix_deletes_the_import_block() {
     let import = indoc! {"
         import {
           to = aws_s3_bucket.b
@@ -62,7 +62,7 @@ fn import_is_reported_as_a_takeover_and_the_fix_deletes_it() {
 }
 
 #[test]
-fn fix_replaces_the_resource_and_updates_its_references() {
+fn fix_replaces_the_resource_with_a_data_source_and_updates_its_references() {
     // `X` stands for the address that the fix must update.
     let references = indoc! {r#"
 
@@ -71,6 +71,7 @@ fn fix_replaces_the_resource_and_updates_its_references() {
           depends_on = [X]
         }
     "#};
+    // The data source keeps the meta-arguments and the name, but not the tags.
     let block = indoc! {r#"
         resource "aws_s3_bucket" "b" {
           provider = aws
@@ -100,7 +101,7 @@ fn fix_replaces_the_resource_and_updates_its_references() {
 }
 
 #[test]
-fn fix_uses_the_name_from_the_state_if_aws_may_have_generated_it() {
+fn data_source_fix_uses_the_bucket_name_from_the_state_if_aws_may_have_generated_it() {
     let before = format!(
         "$0{}",
         bucket("bucket        = var.name\n  bucket_prefix = var.prefix")
@@ -127,7 +128,7 @@ fn is_fix_offered(main: &str, state: &str) -> bool {
 }
 
 #[test]
-fn no_fix_if_depends_on_would_defer_a_data_source_until_the_apply() {
+fn data_source_fix_is_not_offered_if_depends_on_would_defer_a_lookup_until_the_apply() {
     // The bucket is in module `m`. `in_call` is added to its call, and `other` next to the call.
     let is_offered = |in_call: &str, other: &str| {
         let call = formatdoc! {"
@@ -161,7 +162,7 @@ fn no_fix_if_depends_on_would_defer_a_data_source_until_the_apply() {
 
 /// A reference to a managed resource would make the data source wait for that resource's changes.
 #[test]
-fn fix_uses_a_literal_name_instead_of_a_reference_to_a_resource() {
+fn data_source_fix_writes_a_literal_bucket_name_instead_of_a_reference_to_a_resource() {
     let before = format!(
         "$0{}#- a/vpc.tf\n{}",
         bucket("bucket = aws_vpc.v.owner_id"),
@@ -181,7 +182,7 @@ fn fix_uses_a_literal_name_instead_of_a_reference_to_a_resource() {
 }
 
 #[test]
-fn no_fix_in_a_shared_module_if_another_stack_may_enable_the_resource() {
+fn data_source_fix_is_not_offered_in_a_shared_module_if_another_stack_may_enable_the_resource() {
     let call = |count: &str| {
         formatdoc! {"
             module 'm' {{
@@ -215,7 +216,7 @@ fn no_fix_in_a_shared_module_if_another_stack_may_enable_the_resource() {
 }
 
 #[test]
-fn fix_is_offered_only_if_required_version_allows_removed_blocks() {
+fn data_source_fix_is_offered_only_if_required_version_allows_removed_blocks() {
     let is_offered = |version: &str| {
         is_fix_offered(
             &format!(
@@ -242,8 +243,9 @@ fn fix_is_offered_only_if_required_version_allows_removed_blocks() {
 }
 
 #[test]
-fn no_fix_if_a_data_source_cannot_replace_the_resource() {
+fn data_source_fix_is_not_offered_if_it_cannot_safely_replace_the_resource() {
     let is_offered = |main: &str, state: &str| is_fix_offered(&format!("$0{main}"), state);
+    // A plain block for the shared bucket gets the fix.
     assert!(is_offered(&bucket(""), BUCKET));
     // `owner` must manage the object of every instance.
     assert!(!is_offered(&bucket("count = 2"), BUCKET));
@@ -252,6 +254,7 @@ fn no_fix_if_a_data_source_cannot_replace_the_resource() {
         &bucket("count = 2"),
         &format!("{BUCKET}\naws_s3_bucket.b[1] arn=arn:aws:s3:::own")
     ));
+    // Each case adds something to that plain block that rules out the fix.
     for more in [
         // The stack uses an attribute that the data source lacks, or may do so through the whole
         // object.
@@ -290,7 +293,7 @@ fn no_fix_if_a_data_source_cannot_replace_the_resource() {
 }
 
 #[test]
-fn fix_never_looks_up_an_object_by_a_name_that_is_not_unique() {
+fn data_source_fix_never_looks_up_an_object_by_a_name_that_is_not_unique() {
     // Returns two stacks that manage the same object, with the cursor on its block in `a`.
     let shared = |resource_type: &str, arn: &str| {
         let block = formatdoc! {r#"
@@ -340,7 +343,7 @@ fn fix_never_looks_up_an_object_by_a_name_that_is_not_unique() {
 /// Both topics have the same identity tag (`id=` in a state line), which makes them duplicates. If
 /// they are really two topics, removing one from its stack would leave it unmanaged.
 #[test]
-fn duplicate_by_identity_tag_offers_removal_only_if_the_arns_are_equal() {
+fn removal_fix_is_offered_for_topics_with_one_identity_tag_only_if_their_arns_are_equal() {
     let block = |name: &str| {
         formatdoc! {r#"
             resource "aws_sns_topic" "orders" {{
@@ -354,7 +357,8 @@ fn duplicate_by_identity_tag_offers_removal_only_if_the_arns_are_equal() {
     let advises_distinct_tags =
         "if the objects differ, give each topic its own value of `gantrycd:resource-identity`";
     // Each case is the configuration and state of `b`, the start of the help text, and whether both
-    // stacks are known to manage one topic. The state `output.id` contains no resources.
+    // stacks are known to manage one topic. Only then is a fix offered that drops the topic from
+    // `a`. The state `output.id` has an output, but no resources.
     for (block_in_b, state, help, is_one_object) in [
         // The ARNs are equal.
         (

@@ -1,5 +1,6 @@
-//! Tests for buckets that have the same ARN but live on different S3-compatible servers, as set in
-//! the provider's `endpoints`. A *realm* is a tag that explicitly tells such objects apart.
+//! Tests for objects, mostly buckets, that have the same ARN but may live on different servers,
+//! such as S3-compatible services or emulators. The provider's `endpoints` block selects the
+//! server. A *realm* is a tag that explicitly tells such objects apart.
 //!
 //! In the fixtures, `#- path` starts a file, `$0` is the cursor, and `^^^` marks an expected
 //! finding with part of its message. A state has one line per resource: its address, then
@@ -49,7 +50,8 @@ fn findings(stacks: &[String]) -> Vec<String> {
 }
 
 #[test]
-fn duplicate_is_lowered_to_a_note_only_on_different_public_servers() {
+fn duplicate_bucket_becomes_a_note_only_if_the_s3_endpoints_are_different_public_urls() {
+    // Each case is the endpoints of the two stacks (`""` for AWS itself), and the severity.
     for (first, second, severity) in [
         // The host, port or path differs.
         (SERVER_ONE, SERVER_TWO, "information"),
@@ -97,6 +99,7 @@ fn only_the_s3_endpoint_of_the_provider_that_a_bucket_uses_is_compared() {
           endpoints {{ s3 = "{SERVER_ONE}" }}
         }}
     "#};
+    // The block sets `provider` instead of `bucket`. The bucket's name is still in the state.
     let with_alias = BUCKET.replace(r#"bucket = "files""#, "provider = aws.x");
     for (own, severity) in [
         // The bucket uses the alias, so it's on another server than the one in `b`.
@@ -126,13 +129,16 @@ fn only_the_s3_endpoint_of_the_provider_that_a_bucket_uses_is_compared() {
 fn creating_or_destroying_a_bucket_does_not_affect_one_on_another_server() {
     let reader = "data \"aws_s3_bucket\" \"b\" { bucket = \"files\" }\n";
     let data_state = format!("data.{BUCKET_STATE}");
-    // Each pair is a configuration and a state. Stack `a` creates or destroys the bucket, while `b`
-    // manages or reads it.
+    // Each case is `(blocks, state)` for stack `a`, and then for stack `b`.
     for (own, other) in [
+        // `a` creates the bucket that `b` manages.
         ((BUCKET, ""), (BUCKET, BUCKET_STATE)),
+        // `a` destroys the bucket that `b` manages.
         (("", BUCKET_STATE), (BUCKET, BUCKET_STATE)),
+        // `a` destroys the bucket that `b` reads.
         (("", BUCKET_STATE), (reader, &*data_state)),
     ] {
+        // `a` always uses AWS, so they only conflict if `b` does too.
         for (url, is_conflict) in [(SERVER_ONE, false), ("", true)] {
             let found = findings(&[
                 stack("a", "", own.0, own.1),
@@ -176,18 +182,20 @@ fn bucket_policies_on_different_servers_do_not_conflict_even_in_one_realm() {
 }
 
 #[test]
-fn duplicate_on_one_server_is_reported_despite_a_copy_on_another() {
+fn duplicate_bucket_is_reported_only_in_the_stacks_that_use_the_same_s3_server() {
     let stacks = [("a", SERVER_ONE), ("b", SERVER_TWO), ("c", SERVER_ONE)]
         .map(|(name, url)| stack(name, url, BUCKET, BUCKET_STATE));
     assert_eq!(findings(&stacks), ["a error", "c error"]);
     let snapshot = Fixture::new(&stacks.concat()).snapshot();
-    // The bucket in `b` still belongs to the group of duplicates, although it isn't reported.
+    // `recorded.rows` lists the resources that have this ARN in their state. It includes the bucket
+    // in `b`, although that one isn't reported.
     assert_eq!(snapshot.duplicates().next().unwrap().recorded.rows.len(), 3);
 }
 
 #[test]
 fn data_source_fix_is_not_offered_for_an_object_on_another_server() {
     for (url, is_offered) in [(SERVER_ONE, true), (SERVER_TWO, false)] {
+        // The cursor is on the bucket's `resource` keyword.
         let own = stack(
             "a",
             SERVER_ONE,
@@ -244,12 +252,14 @@ fn editing_an_endpoint_to_another_server_lowers_the_error_to_a_note() {
 /// A KMS alias can't be tagged, so the realm in `default_tags` never reaches it, and two aliases in
 /// different realms still look like one object.
 #[test]
-fn an_ignore_comment_is_advised_only_for_different_realms() {
+fn help_for_an_untaggable_duplicate_suggests_an_ignore_comment_only_if_the_realms_differ() {
     let (emulator, cloud) = ("000000000000", "111122223333");
     // Each case is the aliases' account, the realm of `b` (that of `a` is `one`), and the advice.
     for (account, realm, advice) in [
+        // Different realms suggest two objects, whereas one realm means a real duplicate.
         (emulator, "two", "add an ignore comment"),
         (emulator, "one", "`removed` block"),
+        // The realms decide the advice even in a real account.
         (cloud, "two", "add an ignore comment"),
     ] {
         let stack = |name: &str, realm: &str| {
@@ -271,7 +281,7 @@ fn an_ignore_comment_is_advised_only_for_different_realms() {
 }
 
 #[test]
-fn a_realm_is_advised_only_for_an_emulator_without_one() {
+fn help_suggests_realm_tags_instead_of_merging_if_the_buckets_may_be_on_separate_emulators() {
     let (first, second) = ("http://127.0.0.1:4566", "http://127.0.0.1:4567");
     let tagged = BUCKET.replace(
         r#"{ bucket = "files" }"#,
@@ -281,6 +291,7 @@ fn a_realm_is_advised_only_for_an_emulator_without_one() {
               tags = { "gantrycd:resource-identity-realm" = "one" }
             }"#},
     );
+    // The bucket's block and state line, both with the realm `one`.
     let with_realm = (&*tagged, &*BUCKET_STATE.replace('\n', " realm=one\n"));
     // Each case is the endpoints of the two stacks, their block and state, and whether the buckets
     // may be different objects.

@@ -1,6 +1,6 @@
 //! Tests conflicts between stacks when an edit changes what identifies an object, such as its name
 //! or namespace. For example, renaming a namespace destroys the secrets that another stack has in
-//! it.
+//! it. For a `kubectl_manifest`, those names are parsed from its YAML, within a limit on the work.
 //!
 //! `assert_conflicts` takes the configuration and state of stacks `a` and `b`, and the expected
 //! findings as `STACK CODE EFFECT`, or `""` for none. `block` returns a resource named `x`, and
@@ -15,7 +15,7 @@ use super::readers::in_cluster;
 use super::{assert_conflicts, block, workspace};
 
 #[test]
-fn github_secret_is_lost_if_its_environment_is_renamed_but_not_its_repository() {
+fn renaming_a_github_environment_destroys_its_secrets_but_renaming_the_repository_does_not() {
     let provider = indoc! {r#"
         provider "github" {
           owner = "acme"
@@ -65,6 +65,7 @@ fn kubectl_manifest_is_matched_by_the_name_and_namespace_in_its_yaml() {
               }
             }
         "#};
+        // The replacement turns the `kubernetes` provider block into a `kubectl` one.
         in_cluster(&block("kubectl_manifest", &body)).replace("kubernetes", "kubectl") + source
     };
     let namespace_state = "kubectl_manifest.x .api_version=v1 .kind=Namespace .name=shop";
@@ -102,7 +103,7 @@ fn kubectl_manifest_is_matched_by_the_name_and_namespace_in_its_yaml() {
 /// Parsing a 32 KB manifest costs 4,000 evaluation steps, and a stack may use 2,000,000, so 600
 /// distinct manifests exceed the limit.
 #[test]
-fn identical_manifests_are_parsed_once_and_distinct_ones_hit_the_step_limit() {
+fn many_large_kubectl_manifests_exceed_the_analysis_limit_unless_they_are_identical() {
     // Analyzes `count` manifests whose name is the template `name`. Returns the number of resources
     // that were checked for conflicts, and the codes of the findings.
     let analyze = |count: usize, name: &str| {
@@ -140,6 +141,7 @@ fn identical_manifests_are_parsed_once_and_distinct_ones_hit_the_step_limit() {
             codes,
         )
     };
+    // Identical manifests are only parsed once, and a few distinct ones fit within the limit.
     assert_eq!(analyze(600, "shared"), (600, vec![]));
     assert_eq!(analyze(10, "m${count.index}"), (10, vec![]));
     let (compared, codes) = analyze(600, "m${count.index}");
@@ -148,10 +150,11 @@ fn identical_manifests_are_parsed_once_and_distinct_ones_hit_the_step_limit() {
 }
 
 #[test]
-fn keep_the_object_fix_is_not_offered_if_a_new_resource_reuses_the_name() {
+fn fix_that_keeps_a_deleted_namespace_is_not_offered_if_a_new_resource_reuses_its_name() {
     let b = in_cluster(&block("kubernetes_secret", ""));
-    // Stack `a` swaps the namespace `shop` for a resource of another type called `name`. The "Keep
-    // the object" fix would leave `shop` in the cluster, so creating it again would fail.
+    // Stack `a` swaps the `kubernetes_namespace` called `shop` for a `kubernetes_namespace_v1`
+    // called `name`. The "Keep the object" fix would leave `shop` in the cluster, so creating it
+    // again would fail.
     for (name, has_fix) in [("shop", false), ("store", true)] {
         let a = in_cluster(&block(
             "kubernetes_namespace_v1",

@@ -157,14 +157,15 @@ fn scopes_setting_takes_precedence_over_the_provider_block() {
         &(provider(r#"config_context = "x""#) + &settings(&format!("{ARN:?}"))),
         true,
     );
-    // A label only matches the same label, not the cluster's ARN, and `null` matches nothing.
+    // An arbitrary name such as `prod` only matches the same name, not the cluster's ARN, and
+    // `null` matches nothing.
     for value in ["\"prod\"", "null"] {
         assert_same_cluster(&format!("{points_to_prod}{}", settings(value)), false);
     }
 }
 
 #[test]
-fn hosts_match_only_if_they_are_the_same_public_url() {
+fn kubernetes_providers_share_a_cluster_only_if_their_hosts_are_the_same_public_url() {
     let stack = |host: &str| provider(&format!("host = {host:?}")) + &namespace("");
     let public = stack("https://k8s.acme.example");
     for (host, expected) in [
@@ -234,6 +235,7 @@ fn hover_shows_the_cluster_or_suggests_the_scopes_setting() {
             r#"scopes = { kubernetes = "NAME" }"#,
         ),
     ] {
+        // The cursor is on the `x` in the namespace's header.
         let a = [
             AWS,
             &cluster_lookup("\"prod\""),
@@ -249,12 +251,13 @@ fn hover_shows_the_cluster_or_suggests_the_scopes_setting() {
 }
 
 #[test]
-fn scope_matches_across_repositories_as_a_url_but_not_as_a_label() {
-    // The carets mark the finding expected on the namespace's header in `a`. Stack `b` is in
-    // another repository, whose label `prod` may mean a different cluster.
+fn cluster_in_the_scopes_setting_matches_across_repositories_by_url_but_not_by_name() {
+    // Stack `b` is in another repository, which declares the same scope. A URL identifies one
+    // cluster everywhere, but the name `prod` may mean a different cluster in each repository.
     let finding = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ same-slot: github.com/acme/payments";
     for (scope, mark) in [("https://k8s.acme.example", finding), ("prod", "")] {
         let settings = format!("scopes = {{ kubernetes = {scope:?} }}");
+        // Inserts `mark`, the expected finding, below the first line of the namespace's block.
         let stack = |mark| provider("") + &namespace("").replacen("{\n", &format!("{{\n{mark}"), 1);
         let other = "#- github.com/acme/payments";
         let a = stack(mark);
@@ -277,7 +280,9 @@ fn scope_matches_across_repositories_as_a_url_but_not_as_a_label() {
 }
 
 #[test]
-fn host_from_a_variable_default_is_ignored_if_the_state_contradicts_it() {
+fn kubernetes_host_from_a_variable_default_is_ignored_if_the_state_shows_another_value() {
+    // Both stacks declare the namespace `shop`, in a cluster that depends on `var.env`. Each also
+    // has a secret whose name, `NAME`, is filled in below with the name of the stack.
     let stack = [
         indoc! {r#"
             variable "env" {
@@ -324,6 +329,8 @@ fn cluster_endpoint_is_traced_through_terragrunt_inputs_and_generate_blocks() {
             }}"#}
     };
     let with_variable = provider("host = var.host") + "variable \"host\" {}\n";
+    // Each case is the Terraform code of `b`, the rest of its `terragrunt.hcl`, and whether it's
+    // known to use the cluster of `a`.
     for (code, terragrunt_blocks, is_same) in [
         // The endpoint is passed as an input, or written into a generated provider block.
         (

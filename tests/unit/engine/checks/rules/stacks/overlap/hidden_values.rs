@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 const LISTENER: &str = "arn:aws:elasticloadbalancing:eu-west-1:111122223333:listener/app/edge/1/2";
 
 /// Returns the messages for a plan in which stack `b` adds a rule with `priority` to a listener
-/// whose ARN is sensitive. Stack `a` already has a rule with priority 10 on that listener.
+/// whose ARN is sensitive. Stack `a` already has a rule with priority 10 on that listener, and
+/// `is_sensitive_in_state` says whether its state marks the ARN as sensitive too.
 fn same_slot_messages(priority: u32, is_sensitive_in_state: bool) -> Vec<String> {
     // `state_json` expands this line, an address and two attributes, into a state file.
     let instance = format!("aws_lb_listener_rule.r .listener_arn={LISTENER} .priority=10");

@@ -78,6 +78,7 @@ fn only_a_cname_conflicts_with_other_record_types_of_the_same_name() {
             record("A")
         );
         assert_eq!(codes(&record("TXT"), &record("A")), "");
+        // Several such types can also share the name within one stack.
         assert_eq!(codes(&(record("AAAA") + &record("A")), &record("TXT")), "");
     }
     // Route 53 allows several records with the same name and type if their set identifiers differ.
@@ -108,7 +109,7 @@ fn azure_rules_with_the_same_priority_conflict_only_in_the_same_direction() {
 }
 
 #[test]
-fn private_endpoints_for_one_target_conflict_only_in_the_same_dns_zone() {
+fn azure_private_endpoints_for_one_key_vault_conflict_only_in_the_same_dns_zone() {
     let endpoint = |name, zone| {
         formatdoc! {r#"
             resource "azurerm_private_endpoint" "e" {{

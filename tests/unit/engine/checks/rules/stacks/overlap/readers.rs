@@ -44,8 +44,9 @@ fn data_source(name: &str) -> String {
 }
 
 #[test]
-fn data_source_is_reported_only_if_its_secret_may_no_longer_exist() {
+fn deleting_or_renaming_a_kubernetes_secret_is_reported_if_another_stack_still_reads_it() {
     let (old, new) = ("\"db\"", "\"db-2\"");
+    // The same block, but at the address `kubernetes_secret.y`.
     let at_new_address = |name| secret(name).replace("\"x\"", "\"y\"");
     let (deleted, warning) = (String::new, Some(Severity::Warning));
     // Each case is the new configuration of `a` and of `b`, and the severity of `breaks-reader`.
@@ -77,6 +78,8 @@ fn data_source_is_reported_only_if_its_secret_may_no_longer_exist() {
 
 #[test]
 fn renaming_a_secret_that_another_repository_reads_is_reported() {
+    // Stack `a` renames the secret to `db-2`. `mark` replaces the end of the block's first line, to
+    // put the expected finding below it.
     let mark = indoc! {r#"
         "x" {
         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ breaks-reader: github.com/acme/payments"#};
@@ -90,10 +93,11 @@ fn renaming_a_secret_that_another_repository_reads_is_reported() {
 }
 
 #[test]
-fn new_data_source_waits_for_the_stack_that_creates_its_secret() {
+fn stack_that_creates_a_secret_must_be_applied_before_the_stack_that_reads_it() {
     let [a, b] = [secret, data_source].map(|block| in_cluster(&block("\"db\"")));
     // There's nothing to wait for if `a` has already created the secret.
     check(&workspace([&a, SECRET_STATE], [&b, ""]));
+    // Otherwise, a finding is expected below the first line of the data source.
     let mark = indoc! {r#"
         "x" {
         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ apply-order: Apply stack `a` first: it creates this secret"#};

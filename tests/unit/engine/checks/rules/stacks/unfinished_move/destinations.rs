@@ -18,10 +18,10 @@ use super::fix::{assert_refused, finish, finish_first_move};
 use super::{KEY, KEY_ROW, VPC, VPC_ROWS, assert_findings, import, pasted, stack};
 
 #[test]
-fn moves_are_paired_within_each_environment() {
+fn identical_moves_in_several_environments_are_paired_by_their_stack_names() {
     // In each environment `eN`, a KMS key moves from `eN/app` to `db/eN`. All the keys look alike,
-    // so only the stack names can pair them. 70 exceeds the limit of 64 possible origins for a
-    // resource.
+    // so only the stack names can pair them. This must also work with 70 environments, although the
+    // analysis considers at most 64 possible origins for a resource.
     for count in [3, 70] {
         let text = String::from_iter((0..count).map(|n| {
             // Give each key its own ID.
@@ -37,6 +37,7 @@ fn moves_are_paired_within_each_environment() {
                 found.to.name().strip_prefix("db/")
             );
         }
+        // The pairing is unambiguous, so the fix is available.
         assert!(finish_first_move(&snapshot).is_ok());
     }
 }
@@ -92,6 +93,7 @@ fn for_each_keys_from_a_remote_output_identify_the_moved_instances() {
 #[test]
 fn import_id_with_a_region_suffix_is_matched_to_its_object() {
     let text = |id: &str| {
+        // Stack `b` imports the VPC `id`. `VPC` has two lines: the VPC's block and a route table's.
         let import = import("aws_vpc.main", &format!("{id}@eu-west-1"));
         let vpc_without_route_table = VPC.lines().next().unwrap();
         stack("a", &[VPC], &[VPC_ROWS]) + &stack("b", &[vpc_without_route_table, &import], &[])

@@ -67,7 +67,7 @@ fn move_of_several_resources_is_reported_once_in_each_stack() {
 }
 
 #[test]
-fn missing_import_is_an_error_unless_creating_the_object_adopts_it() {
+fn missing_import_is_an_error_unless_creating_the_resource_adopts_the_existing_object() {
     assert_findings(
         &forgotten(&[TABLE]),
         &[
@@ -100,6 +100,7 @@ fn importing_stack_is_applied_first_unless_it_needs_a_new_output_of_the_old_stac
     assert_eq!(order(&text), "b | a");
     assert!(has_safe_order(&text));
 
+    // Now `b` also reads the output `new`, which isn't in the state of `a` yet.
     let read = indoc! {r#"
         data "terraform_remote_state" "a" {
           backend = "local"
@@ -213,12 +214,16 @@ fn new_resource_that_differs_from_the_deleted_one_is_not_reported_as_a_move() {
     let a = stack("a", &[], &[KEY_ROW, VPC_ROWS, TABLE_ROW]);
     // Each case is the pasted block, and a text replacement that is applied to stack `b`.
     for (block, old, new) in [
+        // The key is in another account or region.
         (KEY, "111122223333", "444455556666"),
         (KEY, "eu-west-1", "us-east-1"),
         (KEY, "{}", r#"{ region = "us-east-1" }"#),
+        // The key has another address or usage.
         (KEY, "\"main\"", "\"other\""),
         (KEY, "{}", r#"{ key_usage = "SIGN_VERIFY" }"#),
+        // The VPC has another CIDR block.
         (VPC, "10.0.", "10.1."),
+        // The table is named `sales`, or is in another account.
         (TABLE, "= \"orders", "= \"sales"),
         (TABLE, "111122223333", "444455556666"),
     ] {
@@ -236,7 +241,8 @@ fn new_resource_that_differs_from_the_deleted_one_is_not_reported_as_a_move() {
 
 #[test]
 fn severity_is_lower_if_the_account_or_state_of_the_new_stack_is_unknown() {
-    // The block's label changes, so only the table's name links it to the old one.
+    // The address becomes `aws_dynamodb_table.renamed`, so only the `name` argument links the block
+    // to the old table.
     let renamed = TABLE.replacen("orders", "renamed", 1);
     let text = without_account(&pasted(&[&renamed], &[TABLE_ROW]));
     assert!(
@@ -318,6 +324,7 @@ fn import_by_identity_is_reported_if_the_old_stack_destroys_the_object() {
 
 #[test]
 fn destruction_is_still_reported_if_the_import_id_has_a_typo() {
+    // The ID should be `orders`.
     let text = pasted(&[TABLE, &import(ORDERS, "order")], &[TABLE_ROW]);
     let found = summarize(&run_without_data_loss(
         &Fixture::new(&text).snapshot(),
@@ -353,7 +360,8 @@ fn import_is_reported_if_a_new_random_suffix_forces_its_replacement() {
         messages.contains("`name` gets a new value from `random_id.s`"),
         "{messages}"
     );
-    // Importing the suffix doesn't help if it has `keepers`, which an import can't read.
+    // `imported` adds an `import` block for the suffix. That doesn't help if the `random_id` has
+    // `keepers`, which an import can't read.
     let imported = text.replace("locals", &(import("random_id.s", "AAAA") + "\nlocals"));
     assert_findings(
         &imported.replace("{}", "{ keepers = { a = 1 } }"),
@@ -389,8 +397,8 @@ fn volume_with_different_encryption_is_not_considered_moved() {
 
 #[test]
 fn help_suggests_reviewing_the_plan_if_the_old_stack_may_drop_the_object() {
-    // With an unknown `count`, stack `a` may or may not keep the table. In both cases, the errors
-    // report that the two stacks declare the same table.
+    // `optional` is the table with `count = var.n`, so stack `a` may or may not keep it. With
+    // either block, the errors report that the two stacks declare the same table.
     let optional = TABLE
         .replace('{', "{\ncount = var.n\n")
         .replace('}', "\n}\nvariable \"n\" {}");
@@ -407,6 +415,7 @@ fn help_suggests_reviewing_the_plan_if_the_old_stack_may_drop_the_object() {
 
 #[test]
 fn apply_order_finding_warns_against_applying_a_stack_with_an_unfinished_move() {
+    // Stack `b` needs a new output of `a`, but applying `a` would destroy the table.
     let read = indoc! {r#"
         data "terraform_remote_state" "a" {
           backend = "local"

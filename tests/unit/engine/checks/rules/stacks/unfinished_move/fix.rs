@@ -96,7 +96,7 @@ pub(super) fn finish_first_move(
 }
 
 #[test]
-fn only_the_missing_blocks_are_written() {
+fn fix_writes_only_the_removed_and_import_blocks_that_are_missing() {
     let (removed, imported) = (
         forget("aws_dynamodb_table.orders"),
         import("aws_dynamodb_table.orders", "orders"),
@@ -187,12 +187,13 @@ fn fix_is_refused_if_the_new_address_is_the_source_of_a_moved_block() {
 /// A `removed` block can't refer to a single instance, so the instance first needs an address of
 /// its own.
 #[test]
-fn single_instance_is_renamed_with_a_moved_block_before_it_is_removed() {
+fn fix_gives_a_for_each_instance_its_own_address_so_that_a_removed_block_can_name_it() {
     let left_in_a = indoc! {r#"
         resource "aws_dynamodb_table" "all" {
           for_each = toset(["sales"])
           name = each.key
         }"#};
+    // The state has the instances `all["orders"]` and `all["sales"]`, and only the first one moves.
     let row = TABLE_ROW.replacen(".orders", r#".all["orders"]"#, 1);
     let written = finish(
         &(stack("a", &[left_in_a], &[&row, &row.replace("orders", "sales")])
@@ -207,6 +208,7 @@ fn single_instance_is_renamed_with_a_moved_block_before_it_is_removed() {
 
 #[test]
 fn each_workspace_imports_its_own_object() {
+    // Each workspace has a table named after it. `row` returns that table's state line.
     let table = TABLE.replace(r#"= "orders""#, "= terraform.workspace");
     let row = |name| {
         TABLE_ROW
@@ -258,6 +260,7 @@ fn fix_adds_generate_blocks_to_terragrunt_units_instead_of_editing_modules() {
 
 #[test]
 fn import_id_includes_the_region_that_the_resource_sets() {
+    // The table sets `region = "us-east-1"`, whereas the provider uses `eu-west-1`.
     let table = TABLE
         .replace('{', "{\n")
         .replace('}', "\nregion = \"us-east-1\"\n}");
@@ -299,11 +302,13 @@ fn fix_requires_bucket_versioning_to_move_along_with_its_bucket() {
 #[test]
 fn refused_fix_explains_the_reason() {
     let table = pasted(&[TABLE], &[TABLE_ROW]);
+    // The table's state line, with the ARN of `KEY` as its encryption key.
     let encrypted = format!(
         "{TABLE_ROW} .server_side_encryption.kms_key_arn={}",
         KEY_ROW.split_once("arn=").unwrap().1
     );
     let unknown_name = TABLE.replace(r#"= "orders""#, "= var.name") + "\nvariable \"name\" {}";
+    // Each case is a move, and part of the reason why it has no fix.
     for (text, cause) in [
         (
             pasted(
@@ -348,7 +353,7 @@ fn refused_fix_explains_the_reason() {
 }
 
 #[test]
-fn resource_in_a_module_instance_is_renamed_before_it_is_removed() {
+fn fix_moves_a_resource_out_of_a_module_instance_so_that_a_removed_block_can_name_it() {
     let left_in_a = indoc! {r#"
         module "all" {
           source = "../m"
@@ -368,6 +373,7 @@ fn resource_in_a_module_instance_is_renamed_before_it_is_removed() {
 
 #[test]
 fn fix_is_refused_if_the_new_directory_lacks_the_workspace_of_the_old_stack() {
+    // The table is named after its workspace, which is `orders` in `a`.
     let table = TABLE.replace(r#"= "orders""#, "= terraform.workspace");
     let text = formatdoc! {"
         #- a/main.tf
@@ -412,7 +418,7 @@ fn kms_keys_are_imported_into_the_workspace_with_the_same_name() {
 }
 
 #[test]
-fn import_is_limited_to_its_workspace_even_if_only_one_is_known() {
+fn generated_import_applies_only_to_its_terraform_workspace_even_if_no_other_is_known() {
     let text = |workspace_of_b: &str| {
         formatdoc! {"
             #- a/main.tf
@@ -426,11 +432,12 @@ fn import_is_limited_to_its_workspace_even_if_only_one_is_known() {
         "}
     };
     assert!(finish(&text("dev")).contains("if name == terraform.workspace"));
+    // The key is in the workspace `dev`, but `b` only has `prod`.
     assert_refused(&text("prod"), "seem to be different environments");
 }
 
 #[test]
-fn import_uses_the_name_from_the_state_if_changes_to_it_are_ignored() {
+fn import_id_is_the_table_name_from_the_state_if_ignore_changes_covers_the_name() {
     let table = indoc! {r#"
         resource "aws_dynamodb_table" "orders" {
           name = "new"
@@ -443,6 +450,7 @@ fn import_uses_the_name_from_the_state_if_changes_to_it_are_ignored() {
 /// take effect in the other.
 #[test]
 fn fix_is_refused_if_only_one_side_of_the_move_uses_workspaces() {
+    // `row` and `table` return the state line and the block of a table called `name`.
     let row = |name: &str| {
         TABLE_ROW
             .replace("=orders", &format!("={name}"))

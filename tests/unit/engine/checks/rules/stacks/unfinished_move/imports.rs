@@ -1,5 +1,7 @@
-//! Tests moves of resources with arguments that `terraform import` can't read from the cloud. The
-//! next apply sees such an argument as new, and may replace the object or overwrite a secret.
+//! Tests what happens when a moved resource is imported into its new stack: which import ID the fix
+//! writes, and whether the apply then replaces the object or overwrites a secret. That usually
+//! happens because `terraform import` can't read an argument from the cloud, so the argument looks
+//! new.
 //!
 //! `stack(name, blocks, rows)` builds a stack in AWS account 111122223333, where each *row* is a
 //! resource in its state: an address followed by attributes. `pasted(blocks, rows)` builds stack
@@ -126,7 +128,7 @@ fn fix_adds_ignore_changes_to_any_form_of_lifecycle_block() {
 }
 
 #[test]
-fn existing_import_is_an_error_until_ignore_changes_covers_the_argument() {
+fn importing_a_database_with_a_snapshot_identifier_is_an_error_until_changes_to_it_are_ignored() {
     let (block, imported) = (database(SNAPSHOT_ARGUMENT), import(DATABASE, "shop"));
     let old = stack("a", &[&forget(DATABASE)], &[DATABASE_ROW]);
     let text = old + &stack("b", &[&block, &imported], &[]);
@@ -154,7 +156,7 @@ fn existing_import_is_an_error_until_ignore_changes_covers_the_argument() {
 }
 
 #[test]
-fn argument_is_reported_only_if_it_differs_from_the_value_an_import_assumes() {
+fn eks_import_is_reported_only_if_a_bootstrap_argument_differs_from_what_the_import_records() {
     let access = |flag: &str| {
         formatdoc! {"
             access_config {{
@@ -191,7 +193,7 @@ fn argument_is_reported_only_if_it_differs_from_the_value_an_import_assumes() {
 /// An import may store `user_data_base64` as `user_data`, so both appear to change. That only
 /// replaces the instance if `user_data_replace_on_change` is set.
 #[test]
-fn import_of_an_instance_is_an_error_if_its_user_data_forces_replacement() {
+fn import_of_an_ec2_instance_is_an_error_if_its_user_data_forces_replacement() {
     let machine = |lines: &str| {
         let block = formatdoc! {r#"
             resource "aws_instance" "m" {{
@@ -206,12 +208,13 @@ fn import_of_an_instance_is_an_error_if_its_user_data_forces_replacement() {
             "user_data_replace_on_change = true\nlifecycle {{ ignore_changes = [{entries}] }}"
         ))
     };
+    // Ignoring one of the two arguments isn't enough.
     assert_findings(&ignoring("user_data_base64"), &["error in b"]);
     assert_findings(&ignoring("user_data_base64, user_data"), &[]);
 }
 
 #[test]
-fn unknown_argument_is_a_warning_only_if_the_old_state_has_a_value() {
+fn import_with_an_unknown_snapshot_identifier_is_a_warning_only_if_the_old_state_has_one() {
     let block = database("  snapshot_identifier = var.snapshot\n");
     // `variable` is the variable block's body, and `recorded` the argument's value in the old
     // state.
@@ -221,6 +224,7 @@ fn unknown_argument_is_a_warning_only_if_the_old_state_has_a_value() {
         stack("a", &[&forget(DATABASE)], &[&row])
             + &stack("b", &[&block, &variable, &import(DATABASE, "shop")], &[])
     };
+    // The value is unknown either way, since a default may be overridden.
     for variable in ["", "default = null"] {
         let uncertainty =
             "warning in b: Stack `b` imports this cluster from stack `a` and may then destroy it";
@@ -335,6 +339,7 @@ fn argument_that_an_import_may_not_read_is_listed_as_unchecked() {
         (coverage.gaps.iter()).any(|gap| gap.reason == GapReason::UnconfirmedImport)
     };
     assert!(
+        // With `type` commented out, there's nothing left to confirm.
         is_listed_as_unchecked(disk) && !is_listed_as_unchecked(&disk.replace("type", "# type"))
     );
 }

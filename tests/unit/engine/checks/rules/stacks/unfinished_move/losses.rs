@@ -62,7 +62,7 @@ fn data_loss_is_reported_even_if_the_new_state_and_account_are_unknown() {
 }
 
 #[test]
-fn losing_a_secret_or_a_value_set_outside_terraform_is_a_warning() {
+fn move_that_loses_a_generated_secret_or_a_value_set_outside_terraform_is_a_warning() {
     let parameter = |line: &str| {
         let block = formatdoc! {r#"
             resource "aws_ssm_parameter" "p" {{
@@ -91,12 +91,13 @@ fn losing_a_secret_or_a_value_set_outside_terraform_is_a_warning() {
 }
 
 #[test]
-fn renamed_resource_is_matched_by_its_cidr_block_or_bucket_prefix() {
+fn move_to_a_new_address_is_recognized_by_the_cidr_block_or_bucket_prefix() {
     // The module call is renamed from `edge` to `vpc`, so only the CIDR block identifies the VPC.
     let rows = Vec::from_iter(VPC_ROWS.lines().map(|row| format!("module.edge.{row}")));
     let call = r#"module "vpc" { source = "../m" }"#;
     let network = pasted(&[call], &[&rows.join("\n")]) + &format!("#- m/main.tf\n{VPC}\n");
     assert!(finish(&network).contains("to = module.vpc.aws_route_table.main"));
+    // With the CIDR block `10.1.0.0/16`, it's a different VPC.
     assert_findings(&network.replace("\"10.0.", "\"10.1."), &[]);
 
     let bucket = |name: &str| {
@@ -118,6 +119,8 @@ fn missing_import_is_a_warning_if_a_third_stack_uses_the_object() {
     let group = r#"resource "aws_security_group" "x" { vpc_id = "vpc-0123456789abcdef0" }"#;
     let removed = [forget("aws_vpc.main"), forget("aws_route_table.main")].join("\n");
     let text = stack("a", &[&removed], &[VPC_ROWS]) + &stack("b", &[VPC], &[]);
+    // Stack `a` forgets the VPC, and `b` creates a new one instead of importing it. That only
+    // matters once `c` has a security group in the old VPC.
     assert_findings(&text, &["information in a", "information in b"]);
     assert_findings(
         &(text + &stack("c", &[group], &[group_row])),
@@ -208,6 +211,7 @@ fn move_is_detected_even_if_count_is_removed_or_becomes_for_each() {
         let block = KEY.replace("{}", &format!("{{ {repetition} }}"));
         pasted(&[&block], &[&Vec::from_iter(rows).join("\n")])
     };
+    // `count = 1` is removed, and then `count = 2` becomes `for_each` with the same keys.
     assert!(finish(&text(&["0"], "")).contains("to = aws_kms_key.main\n"));
     let written = finish(&text(&["0", "1"], r#"for_each = toset(["1", "0"])"#));
     assert!(
@@ -257,7 +261,8 @@ fn unknown_resource_type_is_assumed_to_hold_data() {
         .contains("removed {")
     );
 
-    // The volume is recognized by its `name` argument, whatever the block's label is.
+    // The volume is recognized by its `name` argument: it's still a move at the address
+    // `hcloud_volume.other`, but not with the name `search-data`.
     assert_findings(&pasted(&[&block.replace("db", "other")], &[row]), &LOSS);
     assert_findings(&pasted(&[&block.replace("tenant", "search")], &[row]), &[]);
     // Disks and images hold data too, whereas a `time_offset` doesn't.
@@ -275,7 +280,7 @@ fn unknown_resource_type_is_assumed_to_hold_data() {
 }
 
 #[test]
-fn renamed_resource_is_matched_by_its_name_tag() {
+fn move_to_a_new_address_is_recognized_by_the_name_tag() {
     let block = r#"resource "aws_efs_file_system" "new" { tags = { Name = "ledger" } }"#;
     // `tag:Name=` sets a tag in the state.
     let row = "aws_efs_file_system.old tag:Name=ledger \
