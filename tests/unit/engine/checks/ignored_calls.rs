@@ -14,7 +14,8 @@ const SOURCE: &str = "git::https://example.com/m.git?ref=v1";
 const ALIAS_STATE: &str =
     "aws_kms_alias.app arn=arn:aws:kms:eu-west-1:111122223333:alias/app .name=alias/app untaggable";
 
-/// Returns a call to the downloaded module, preceded by `comment`.
+/// Returns the block `module "m"`, which calls the downloaded module with the extra `arguments`.
+/// `comment` is inserted just before the block, and may also be empty or the cursor `$0`.
 fn call(comment: &str, arguments: &str) -> String {
     formatdoc! {r#"
         {comment}module "m" {{
@@ -24,7 +25,7 @@ fn call(comment: &str, arguments: &str) -> String {
 }
 
 /// Returns a stack with the configuration `main`, the given state, and a downloaded copy of the
-/// module. `key` is the path of the module call in `modules.json`.
+/// module. `key` names the module call in `modules.json`: `m`, or `w.m` if it is inside module `w`.
 fn stack(name: &str, main: &str, key: &str, state: &str) -> String {
     formatdoc! {r#"
         #- {name}/main.tf
@@ -58,7 +59,7 @@ fn counted_call(name: &str, comment: &str) -> String {
     stack(name, &main, "m", &format!("module.m[0].{ALIAS_STATE}"))
 }
 
-/// Calls the module from inside a local module.
+/// Calls the module from inside the local module `w`.
 fn nested_call(name: &str, comment: &str) -> String {
     let main = formatdoc! {r#"
         module "w" {{
@@ -107,7 +108,7 @@ fn codes(text: &str) -> Vec<&'static str> {
 }
 
 #[test]
-fn one_comment_hides_the_duplicate_of_two_stacks_but_not_of_three() {
+fn ignore_comment_on_one_module_call_hides_a_duplicate_between_two_stacks_but_not_three() {
     for build_stack in [
         direct_call,
         counted_call,
@@ -128,7 +129,7 @@ fn one_comment_hides_the_duplicate_of_two_stacks_but_not_of_three() {
 }
 
 #[test]
-fn ignore_comment_cannot_be_used_to_hide_a_destroyed_object() {
+fn ignore_comment_does_not_hide_a_duplicate_that_the_next_apply_destroys() {
     // Both edits make `a` destroy the alias that `b` also manages.
     for arguments in ["  name = \"alias/new\"\n", "  count = 0\n"] {
         let workspace = |comment| {
@@ -136,7 +137,7 @@ fn ignore_comment_cannot_be_used_to_hide_a_destroyed_object() {
             stack("a", &main, "m", &state) + &direct_call("b", IGNORE)
         };
         assert_eq!(codes(&workspace(IGNORE)), ["duplicate-identity"]);
-        // Put the cursor at the call instead of a comment.
+        // With the cursor on the call, no quick fix offers to add the comment either.
         let offered = actions(&workspace("$0"));
         assert!(
             !offered.iter().any(|it| it.contains("Ignore")),
@@ -152,21 +153,22 @@ fn fix_adds_the_ignore_comment_above_the_module_call() {
         "Ignore duplicates for all resources in module.m",
         &call(IGNORE, ""),
     );
-    // In a Terragrunt unit, the fix is offered at the module's `source`.
+    // In a Terragrunt unit, the fix is offered with the cursor inside the `source` string.
     let units = terragrunt_unit("a", "").replace("git::", "$0git::") + &terragrunt_unit("b", "");
     let title = "Ignore duplicates for all resources in this unit's module";
     assert!(actions(&units).contains(&title.to_owned()));
 }
 
 #[test]
-fn comment_on_a_local_module_or_an_unrelated_call_has_no_effect() {
-    // The comment is on the local module that wraps the downloaded one.
+fn ignore_comment_on_a_local_module_or_an_unrelated_call_has_no_effect() {
+    // The comment is above `module "w"`, the local module that wraps the downloaded one.
     let outer = nested_call("a", "").replace(r#"module "w""#, &format!(r#"{IGNORE}module "w""#));
     assert_eq!(
         codes(&(outer + &direct_call("b", ""))),
         ["duplicate-identity", "misplaced-ignore"]
     );
-    // The comment is on a second call to the same module.
+    // The comment is on `module "other"`, a second call to the same module, while the duplicate is
+    // in `module "m"`.
     let main = call(IGNORE, "").replace("\"m\"", "\"other\"") + &call("", "");
     let other = stack("a", &main, "m", &format!("module.m.{ALIAS_STATE}"));
     assert_eq!(
@@ -176,7 +178,7 @@ fn comment_on_a_local_module_or_an_unrelated_call_has_no_effect() {
 }
 
 #[test]
-fn comment_is_reported_as_unused_if_no_resource_in_the_module_has_an_identity() {
+fn ignore_comment_is_unused_if_no_resource_in_the_module_has_an_identity() {
     // Without an ARN, the alias has no identity to compare, so it can never be a duplicate.
     let state = "module.m.aws_kms_alias.app untaggable";
     let text = stack("a", &call(IGNORE, ""), "m", state);
@@ -184,7 +186,8 @@ fn comment_is_reported_as_unused_if_no_resource_in_the_module_has_an_identity() 
 }
 
 #[test]
-fn hover_on_the_comment_says_that_resources_keep_their_identities() {
+fn hover_on_an_ignore_comment_says_that_the_modules_resources_keep_their_identities() {
+    // The cursor is inside the comment, just before `ignore`.
     let text = hover(&direct_call("a", &IGNORE.replace("ignore", "$0ignore"))).unwrap();
     assert!(
         text.contains("The module's resources keep their identities"),

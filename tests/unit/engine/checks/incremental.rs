@@ -23,8 +23,9 @@ use gantrycd_support::tools::{are_slow_tests_on, full_or};
 use indoc::indoc;
 use serde_json::json;
 
-/// The initial workspace. Some of its stacks share a module or a state, three depend on each other
-/// in a cycle, and one is in another repository.
+/// The initial workspace. Some of its stacks share a module or a state, and three depend on each
+/// other in a cycle. The one under `github.com/` is in another repository, which the workspace only
+/// knows through the organization index, a database of stacks across repositories.
 const STACKS: &str = indoc! {r#"
     #- gantrycd.hcl
     #- .github/settings.hcl
@@ -157,7 +158,7 @@ const SNIPPETS: &[&str] = &[
     indoc! {r#"
         # gantrycd:resource-identity: ignore=true
         resource "aws_iam_policy_attachment" "p" {}"#},
-    // Valid and invalid uses of our tags.
+    // Valid and invalid uses of gantrycd's identity and realm tags.
     indoc! {r#"
         locals {
           tags = { "gantrycd:resource-identity-realm" = "not a realm" }
@@ -488,21 +489,23 @@ fn is_cross_stack(finding: &Finding) -> bool {
     Check::by_code(finding.code).is_some_and(Check::is_cross_stack)
 }
 
-/// Whether a single-stack finding can still change in the cross-stack update. A duplicate can
-/// supersede `declaration-does-not-reach`, and comparing stacks can add to `analysis-limit`.
-fn waits_for_all_stacks(finding: &Finding) -> bool {
+/// Whether `finding` comes from a single-stack check, but can still be changed or removed by the
+/// cross-stack update. A duplicate can supersede `declaration-does-not-reach`, and comparing stacks
+/// can add to `analysis-limit`.
+fn may_change_in_cross_stack_update(finding: &Finding) -> bool {
     ["declaration-does-not-reach", "analysis-limit"].contains(&finding.code)
 }
 
-/// Returns the files whose diagnostics must be published again, because their findings differ or
-/// also appear in an edited file.
+/// Returns the files whose diagnostics must be sent to the editor again: those whose findings
+/// differ between `before` and `after`, and those that shared a finding with one of the
+/// `edited_files`.
 fn changed_files(
     before: &FindingsByFile,
     after: &FindingsByFile,
     edited_files: &BTreeSet<Arc<Path>>,
 ) -> BTreeSet<Arc<Path>> {
-    let both = before.files().chain(after.files()).map(|(path, _)| path);
-    let changed = both.filter(|path| {
+    let all_files = before.files().chain(after.files()).map(|(path, _)| path);
+    let changed = all_files.filter(|path| {
         let is_in_edited_file = |finding| {
             edited_files
                 .iter()
@@ -514,7 +517,7 @@ fn changed_files(
 }
 
 #[test]
-fn incremental_findings_equal_a_full_run() {
+fn findings_updated_after_random_edits_equal_those_of_a_fresh_run() {
     let fixture = Fixture::new(STACKS);
     let mut edited = EditedWorkspace {
         workspace: fixture.workspace(),
@@ -523,10 +526,12 @@ fn incremental_findings_equal_a_full_run() {
         random: SeededRandom(7),
         editor_settings: Settings::default(),
     };
-    let (mut previous, _) = edited.analyzer.update(&mut edited.workspace);
-    let mut findings = CheckRunner::new(&previous, &edited.editor_settings);
+    let (mut previous_snapshot, _) = edited.analyzer.update(&mut edited.workspace);
+    let mut findings = CheckRunner::new(&previous_snapshot, &edited.editor_settings);
+    // Clear the list of changed files, so that each step sees only its own changes.
     findings.take_changed();
     let mut seen_codes = BTreeSet::new();
+    // Make 400 edits if the slow tests are on, and 25 otherwise.
     for step in 0..full_or(400, 25) {
         let before_edit = findings.by_file().clone();
         edited.apply_random_change();
@@ -535,23 +540,23 @@ fn incremental_findings_equal_a_full_run() {
         if step % 25 == 0 {
             let facts = edited
                 .fixture
-                .index_facts(&previous)
+                .index_facts(&previous_snapshot)
                 .filter(|_| step % 100 != 75);
             facts
                 .unwrap_or_default()
                 .apply(&mut edited.workspace, &mut edited.analyzer);
         }
-        let (after, change) = edited.analyzer.update(&mut edited.workspace);
-        let full_run: Vec<_> = CheckRunner::new(&after, &edited.editor_settings)
+        let (snapshot, change) = edited.analyzer.update(&mut edited.workspace);
+        let full_run: Vec<_> = CheckRunner::new(&snapshot, &edited.editor_settings)
             .by_file()
             .all()
             .cloned()
             .collect();
-        previous = after.clone();
+        previous_snapshot = snapshot.clone();
 
         // After the single-stack update, the findings that don't depend on other stacks are final.
-        findings.update_single_stack(&after, &change, &edited.editor_settings);
-        let is_final = |it: &&Finding| !is_cross_stack(it) && !waits_for_all_stacks(it);
+        findings.update_single_stack(&snapshot, &change, &edited.editor_settings);
+        let is_final = |it: &&Finding| !is_cross_stack(it) && !may_change_in_cross_stack_update(it);
         let updated = Vec::from_iter(findings.by_file().all().filter(is_final));
         let expected = Vec::from_iter(full_run.iter().filter(is_final));
         assert_eq!(updated, expected, "single stack, step {step}");
@@ -560,7 +565,7 @@ fn incremental_findings_equal_a_full_run() {
             let stale = findings
                 .by_file()
                 .in_file(path)
-                .find(|it| !full_run.contains(it) && !waits_for_all_stacks(it));
+                .find(|it| !full_run.contains(it) && !may_change_in_cross_stack_update(it));
             assert!(stale.is_none(), "step {step}: {stale:#?}");
         }
 
@@ -576,7 +581,7 @@ fn incremental_findings_equal_a_full_run() {
         if step % 3 > 0 {
             continue;
         }
-        findings.update_cross_stack(&after);
+        findings.update_cross_stack(&snapshot);
         let found: Vec<_> = findings.by_file().all().cloned().collect();
         assert_eq!(found, full_run, "step {step}");
         let changed = changed_files(&after_single_stack, findings.by_file(), &BTreeSet::new());

@@ -1,4 +1,6 @@
-//! Tests that the optimizations for workspaces with many stacks don't change the findings.
+//! Tests for the optimizations that keep a workspace with many stacks fast and small: postponing
+//! and caching work, shortening reports, and packing resources in memory. The tests check that
+//! these take effect, and that no finding is lost or goes stale.
 //!
 //! In a fixture, `#- path` starts a file. Each line of a state is a resource address followed by
 //! its attributes, as in `arn=…` or `.name=…`. `aws_x` stands for any resource type without special
@@ -61,8 +63,9 @@ impl EditSession {
         }
     }
 
-    /// Replaces a file's content. Returns the text that is underlined in it right away, and the
-    /// total number of findings once the user pauses. Those findings must match a fresh analysis.
+    /// Replaces a file's content in the editor, and returns two things: the snippets of that file
+    /// that are underlined right away, and the number of findings in the workspace once typing
+    /// pauses. Also asserts that the findings after the pause match a fresh analysis.
     fn edit(&mut self, file: &str, text: &str) -> (Vec<String>, usize) {
         let path = self.fixture.path(file);
         self.workspace.open_document(&path, Source::new(text));
@@ -125,6 +128,7 @@ fn conflict_in_a_module_shared_by_many_stacks_is_reported_once() {
         module.m.{NOTIFICATION_STATE}"#});
     let fixture = Fixture::new(&format!("{callers}#- m/main.tf\n{NOTIFICATION}"));
 
+    // A finding's `parties` are the resources that it is about, which here means one per stack.
     let stacks_per_finding = Vec::from_iter(
         findings(&fixture.snapshot())
             .iter()
@@ -152,7 +156,7 @@ fn conflict_among_many_stacks_is_only_recomputed_when_typing_pauses() {
 }
 
 #[test]
-fn report_does_not_repeat_the_full_output_rename_fix_at_every_consumer() {
+fn report_limits_how_often_it_repeats_a_fix_that_updates_every_consumer_of_an_output() {
     let readers = stacks(indoc! {r#"
         #- NAME/main.tf
         terraform {
@@ -179,6 +183,7 @@ fn report_does_not_repeat_the_full_output_rename_fix_at_every_consumer() {
     let snapshot = fixture.snapshot();
     let found = findings(&snapshot);
 
+    // The number of edits in each finding's first fix, as a report lists them.
     let edits = Vec::from_iter(
         list_fixes(&snapshot, &found)
             .by_finding
@@ -210,8 +215,9 @@ const REALM_FROM: &str = indoc! {r#"
 "#};
 
 #[test]
-fn findings_in_identical_large_yaml_files_stay_separate_and_up_to_date() {
-    // Only the realm of `s07` is malformed, because it contains a space.
+fn malformed_realm_in_two_identical_yaml_files_is_tracked_separately_for_each_file() {
+    // A YAML map from each stack to its realm. That of `s07` is changed to `shared by-all`, which
+    // is malformed because it contains a space.
     let table = stacks("NAME:\n  realm: shared-by-all\n")
         .replace("s07:\n  realm: shared-", "s07:\n  realm: shared ");
     let reader = |file: &str| {
@@ -220,6 +226,8 @@ fn findings_in_identical_large_yaml_files_stay_separate_and_up_to_date() {
             &format!(r#"yamldecode(file("../{file}")).NAME.realm"#),
         )
     };
+    // `a.yaml` and `b.yaml` both contain that map. Stacks such as `s07` take their realm from the
+    // first, and stacks such as `s07-copy` from the second.
     let [a, b] = ["a.yaml", "b.yaml"].map(reader);
     let readers = stacks(&format!("#- NAME/main.tf\n{a}#- NAME-copy/main.tf\n{b}"));
     let fixture = Fixture::new(&format!("{readers}#- a.yaml\n{table}#- b.yaml\n{table}"));
@@ -265,7 +273,7 @@ fn editing_a_tfvars_file_updates_every_stack_that_may_use_it() {
     "});
 
     // Both stacks default to the bucket name `files`, which is a duplicate with one finding in
-    // each.
+    // each. Each step is the file to edit, its new text, and the number of findings afterwards.
     for (file, text, duplicates) in [
         ("a/terraform.tfvars", "name = \"own\"\n", 0),
         ("a/terraform.tfvars", "name = \"files\"\n", 2),
@@ -279,8 +287,8 @@ fn editing_a_tfvars_file_updates_every_stack_that_may_use_it() {
     }
 }
 
-/// Lists the stacks that hold unpacked resource instances (rows), with the number for each. To save
-/// memory, all other rows are kept in a compact encoding.
+/// Lists the stacks that have unpacked resource instances ("rows"), with the number for each. To
+/// save memory, instances are normally kept packed in a compact encoding.
 fn unpacked_rows(snapshot: &Snapshot) -> Vec<(&str, usize)> {
     let stacks = snapshot.stacks.iter_lazy();
     let counts = stacks.map(|stack| (&*stack.name, stack.unpacked_row_count()));
@@ -288,7 +296,7 @@ fn unpacked_rows(snapshot: &Snapshot) -> Vec<(&str, usize)> {
 }
 
 #[test]
-fn only_duplicated_resources_and_the_last_edited_stack_stay_unpacked_in_memory() {
+fn only_duplicates_and_the_last_edited_stack_are_kept_unpacked_in_memory() {
     const CODE: &str = indoc! {r#"
 
         resource "aws_sqs_queue" "own" { count = 19 }
@@ -311,6 +319,7 @@ fn only_duplicated_resources_and_the_last_edited_stack_stay_unpacked_in_memory()
     assert_eq!(findings(&initial).len(), 2);
     assert_eq!(unpacked_rows(&initial), shared);
 
+    // Editing a stack unpacks all 20 of its queues, until another stack is edited.
     for stack in ["s05", "s06"] {
         session.edit(&format!("{stack}/main.tf"), &format!("# edited{CODE}"));
         let expected = [&shared[..], &[(stack, 20)]].concat();
@@ -334,7 +343,7 @@ fn destroyed_topics() -> String {
 }
 
 #[test]
-fn typing_the_arn_of_one_of_many_destroyed_topics_is_reported() {
+fn reference_to_one_of_many_destroyed_topics_is_reported_as_its_arn_is_typed() {
     let consumer = indoc! {"
         #- consumer/main.tf
         locals {}
@@ -367,13 +376,14 @@ fn lookup_of_a_destroyed_kms_alias_is_reported_among_many_destroyed_objects() {
         #- reader/terraform.tfstate
         data.aws_kms_key.k {key} .key_id=alias/app
     "#, destroyed_topics()});
+    // Deleting the data source clears the finding, and restoring it brings the finding back.
     for (text, count) in [("locals {}", 0), (READER, 1)] {
         assert_eq!(session.edit("reader/main.tf", text).1, count, "{text}");
     }
 }
 
 #[test]
-fn new_terraform_version_file_invalidates_a_stack_that_checked_for_one() {
+fn adding_a_terraform_version_file_invalidates_a_stack_that_already_detected_its_tool() {
     let fixture = Fixture::new(indoc! {"
         #- a/main.tf
         locals {}
@@ -381,9 +391,10 @@ fn new_terraform_version_file_invalidates_a_stack_that_checked_for_one() {
         aws_x.x untaggable
     "});
     let snapshot = fixture.snapshot();
-    // Asking for the tool looks for a version file. The stack must remember that, even though the
-    // question went to a temporary copy of it.
+    // `tool()` looks for a version file to tell Terraform from OpenTofu, and finds none. It is
+    // called on a temporary copy of the stack, but the original must remember the answer too.
     assert_eq!(snapshot.stacks.plan_at(0).temporary().tool(), None);
+    // Adding the file changes that answer, so the stack must report that it is out of date.
     std::fs::write(fixture.path("a/.terraform-version"), "1.5.0").unwrap();
     assert!(!snapshot.stacks.plan_at(0).suits_current_toolchain());
 }

@@ -5,10 +5,13 @@
 //! `gantrycd_` there instead of `gantrycd:`.
 //!
 //! In a fixture, `#- path` starts a file, `^^^ CODE: TEXT` marks an expected finding whose message
-//! contains `TEXT`, and `$0` is the cursor. Each line of a state is a resource address followed by
-//! attributes (`arn=…`, `.id=…`), Terraform's resource identity (`@KEY=…`), and our own ID and
-//! realm tags (`id=…`, `realm=…`, or `all-realm=…` if inherited from the provider). A *realm*
-//! separates objects that have the same ID.
+//! contains `TEXT`, and `$0` is the cursor. Each line of a state is a resource address followed by:
+//!
+//! - `arn=…` or `.NAME=…` for an attribute, and `untaggable` if the resource has no tags
+//! - `@KEY=…` for part of the resource identity that Terraform records
+//! - `id=…` for the tag that sets the resource's ID
+//! - `realm=…` for the tag that sets its *realm*, which separates objects that have the same ID
+//! - `all-realm=…` for a realm that is inherited from the provider
 
 use gantrycd_analysis::Analyzer;
 use gantrycd_base::text::Source;
@@ -20,14 +23,14 @@ use gantrycd_support::fixture::{
 use indoc::{formatdoc, indoc};
 
 const SUBSCRIPTION: &str = "/subscriptions/11111111-2222-3333-4444-555555555555";
-/// This and the next two constants are lines of a fixture's state.
+/// A line of a fixture's state, as are [`BUCKET`] and [`POLICY`].
 const TOPIC: &str = "google_pubsub_topic.t .id=projects/acme-prod/topics/t";
 const BUCKET: &str = "aws_s3_bucket.b arn=arn:aws:s3:::logs";
 const POLICY: &str =
     "aws_s3_bucket_policy.p untaggable @account_id=111122223333 @region=eu-west-1 @bucket=logs";
 
 #[test]
-fn mistakes_in_google_labels_are_reported() {
+fn mistakes_in_gantrycd_labels_on_google_resources_are_reported() {
     check(indoc! {r#"
         #- main.tf
         provider "google-beta" {
@@ -136,6 +139,7 @@ fn ignore_changes_decides_whether_a_changed_google_label_is_applied() {
             {TOPIC} realm=old
         "#};
         let snapshot = Fixture::new(&text).snapshot();
+        // The identity that the topic, the only resource, will have after the next apply.
         let planned = snapshot.stacks.plan_at(0).rows[0].planned_claim().unwrap();
         assert_eq!(planned.realm.as_ref().unwrap().as_str(), realm, "{ignored}");
         let findings = run(&snapshot, &Settings::default());
@@ -148,7 +152,7 @@ fn ignore_changes_decides_whether_a_changed_google_label_is_applied() {
 }
 
 #[test]
-fn mistakes_in_azure_tags_are_reported() {
+fn mistakes_in_gantrycd_tags_on_azure_resources_are_reported() {
     check(indoc! {r#"
         #- main.tf
         resource "azurerm_resource_group" "a" {
@@ -180,7 +184,7 @@ fn mistakes_in_azure_tags_are_reported() {
 }
 
 #[test]
-fn tag_map_shared_by_aws_and_google_may_use_either_key_spelling() {
+fn tag_map_shared_by_aws_and_google_accepts_the_google_form_of_the_realm_key() {
     let text = |key: &str| {
         formatdoc! {r#"
             #- main.tf
@@ -217,7 +221,8 @@ fn topic_with_label(entry: &str) -> String {
 #[test]
 fn quick_fixes_write_valid_labels_for_google_resources() {
     let fixed = topic_with_label(r#""gantrycd_resource-identity-realm" = "live-a""#);
-    // The first label has an invalid key, and the second an invalid value.
+    // Each case is a label and the start of the title of its fix. The first label has an invalid
+    // key, and the second an invalid value.
     for (entry, title) in [
         (
             r#""$0gantrycd:resource-identity-realm" = "live-a""#,
@@ -235,8 +240,8 @@ fn quick_fixes_write_valid_labels_for_google_resources() {
         );
     }
 
-    // A stack that uses an emulator is offered a realm named after it, so `Live.A` becomes
-    // `live-a`.
+    // The topic in stack `Live.A` duplicates the one in `b`, but `Live.A` uses an emulator. The fix
+    // sets a realm named after the stack, which is written `live-a` to be a valid label.
     let endpoint = "http://localhost:8085/v1/";
     let duplicate = formatdoc! {r#"
         #- Live.A/main.tf
@@ -275,7 +280,7 @@ fn quick_fixes_write_valid_labels_for_google_resources() {
 }
 
 #[test]
-fn completion_offers_only_keys_and_realms_that_the_provider_accepts() {
+fn completion_offers_only_tag_keys_and_realms_that_the_cloud_accepts() {
     // Lists the completions in `block`. Another stack already uses the realms `blue` and `Green`.
     let names = |block: &str| -> Vec<_> {
         let state = "aws_vpc.a id=a realm=blue\naws_vpc.b id=b realm=Green";
@@ -291,6 +296,7 @@ fn completion_offers_only_keys_and_realms_that_the_provider_accepts() {
         "gantrycd_resource-identity-realm",
         "gantrycd_resource-identity",
     ];
+    // Google's keys are offered in `labels` and in `default_labels`.
     assert_eq!(names(&topic_with_label("gan$0")), labels);
     assert_eq!(
         names(indoc! {r#"
@@ -299,6 +305,7 @@ fn completion_offers_only_keys_and_realms_that_the_provider_accepts() {
             }"#}),
         labels
     );
+    // Azure gets the same keys with `:` instead of `_`.
     assert_eq!(
         names(indoc! {r#"
             resource "azurerm_resource_group" "g" {
@@ -315,7 +322,7 @@ fn completion_offers_only_keys_and_realms_that_the_provider_accepts() {
     );
     // No valid label starts with `gantrycd:`.
     assert!(names(&topic_with_label("\"gantrycd:$0\"")).is_empty());
-    // This type's `labels` aren't ones that gantrycd can use.
+    // gantrycd doesn't read the `labels` of this resource type.
     assert!(
         names(indoc! {r#"
             resource "google_cloud_identity_group" "g" {
@@ -336,6 +343,7 @@ fn import_is_a_duplicate_only_if_its_id_is_fully_qualified() {
     // the number of duplicates.
     for (state, argument, duplicates) in [
         (TOPIC, r#"id = "projects/acme-prod/topics/t""#, 1),
+        // This short form of the same ID isn't compared.
         (TOPIC, r#"id = "acme-prod/t""#, 0),
         // Azure IDs are case-insensitive.
         (
@@ -395,7 +403,8 @@ fn messages_after_edits<const N: usize>(
 }
 
 #[test]
-fn identity_can_be_turned_off_for_one_provider_in_gantrycd_hcl() {
+fn duplicate_detection_can_be_turned_off_for_one_provider_in_gantrycd_hcl() {
+    // Both stacks manage the same Google topic, whose label sets its ID to `t`.
     let text = formatdoc! {"
         #- gantrycd.hcl
         #- a/main.tf
@@ -421,6 +430,7 @@ fn identity_can_be_turned_off_for_one_provider_in_gantrycd_hcl() {
              to \"off\"."
         ]
     );
+    // Turning off another provider leaves the duplicate.
     assert!(
         azure_off[0].contains("manages the same object"),
         "{azure_off:?}"
@@ -433,7 +443,7 @@ fn identity_can_be_turned_off_for_one_provider_in_gantrycd_hcl() {
 }
 
 #[test]
-fn duplicate_bucket_and_its_duplicate_settings_are_reported_as_one_finding() {
+fn duplicate_bucket_shares_one_finding_with_its_policy_and_versioning() {
     // `a` and `b` manage a bucket, its policy and its versioning. `c` only manages the policy.
     let state = [BUCKET, POLICY, &POLICY.replace("policy", "versioning")].join("\n");
     let text = formatdoc! {"
@@ -448,8 +458,9 @@ fn duplicate_bucket_and_its_duplicate_settings_are_reported_as_one_finding() {
     let policy = "resource \"aws_s3_bucket_policy\" \"p\" {}\n";
     let ignored = format!("# gantrycd:resource-identity: ignore=true\n{policy}");
     let [two_stacks, three_stacks] = messages_after_edits(&text, "c/main.tf", [&ignored, policy]);
-    // While `c` is ignored, one finding covers everything. Otherwise the policy involves different
-    // stacks than the bucket, and needs its own finding.
+    // While the policy in `c` has an ignore comment, one finding covers everything. Without the
+    // comment, the policy is duplicated in three stacks and the bucket in two, so each needs its
+    // own finding.
     assert_eq!([two_stacks.len(), three_stacks.len()], [1, 2]);
     assert!(two_stacks[0].contains(
         " the resources that configure it are duplicated too: `aws_s3_bucket_policy`, \
@@ -460,8 +471,8 @@ fn duplicate_bucket_and_its_duplicate_settings_are_reported_as_one_finding() {
     ));
 }
 
-/// A tainted resource is replaced. The bucket's finding goes straight from its ID to the note,
-/// without listing the policy.
+/// The policy in `a` is tainted, so the next apply replaces it. The bucket's message would normally
+/// list the policy between `no realm).` and `Note:`, so its mark checks that nothing is there.
 #[test]
 fn duplicate_bucket_policy_is_reported_separately_if_it_will_be_destroyed() {
     check(&formatdoc! {r#"
@@ -482,7 +493,7 @@ fn duplicate_bucket_policy_is_reported_separately_if_it_will_be_destroyed() {
 /// A route has no ARN, and this state has no resource identity for it either. A later apply may
 /// record one, so the comment isn't reported as unused.
 #[test]
-fn ignore_comment_on_a_route_without_a_recorded_identity_is_not_reported() {
+fn ignore_comment_on_a_route_that_may_get_an_identity_later_is_not_reported_as_unused() {
     check(indoc! {r#"
         #- main.tf
         # gantrycd:resource-identity: ignore=true

@@ -8,7 +8,7 @@ use gantrycd_support::fixture::{check, check_action};
 use indoc::indoc;
 
 #[test]
-fn missing_and_unknown_codes_are_reported() {
+fn allow_comment_with_a_missing_or_unknown_check_code_is_reported() {
     // The first comment names no check, and the second lacks the `--` before its reason. The rest
     // are prose, a valid comment and a string.
     check(indoc! {r##"

@@ -8,7 +8,7 @@ use gantrycd_support::fixture::{TWO_STACKS, check, check_action, check_no_action
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn misspelled_comment_is_reported_in_any_position() {
+fn misspelled_ignore_comment_is_reported_in_any_position() {
     check(indoc! {r#"
         #- main.tf
         # gantrycd.resource-identity: ignore=true
@@ -26,7 +26,7 @@ fn misspelled_comment_is_reported_in_any_position() {
 }
 
 #[test]
-fn key_mentioned_in_prose_or_in_a_string_is_not_reported() {
+fn ignore_directive_quoted_in_prose_or_in_a_string_is_not_reported() {
     check(indoc! {r#"
         #- main.tf
         # The tag gantrycd:resource-identity names the object; see the handbook.

@@ -58,6 +58,7 @@ fn comment_in_a_shared_module_is_not_reported_if_one_stack_needs_it() {
             module.m.aws_sqs_queue.q {arn}
         "#}
     };
+    // Returns the shared module. `mark` is the `^^^` line expected under its comment, or empty.
     let module = |mark: &str| {
         formatdoc! {r#"
             #- m/main.tf
@@ -74,8 +75,9 @@ fn comment_in_a_shared_module_is_not_reported_if_one_stack_needs_it() {
 }
 
 #[test]
-fn comment_that_may_have_an_effect_is_not_reported() {
-    // Each block's name says why its comment isn't reported.
+fn ignore_comment_on_a_resource_that_may_have_an_identity_is_not_reported() {
+    // Each block's name says why its comment isn't reported. All but the last have an identity, or
+    // may get one.
     check(indoc! {r#"
         #- main.tf
         # gantrycd:resource-identity: ignore=true
@@ -106,6 +108,7 @@ fn comment_that_may_have_an_effect_is_not_reported() {
 #[test]
 fn fix_removes_only_the_comment() {
     let state = "\n#- terraform.tfstate\naws_thing.r untaggable\n";
+    // Each case is the file before and after the fix. The state gives `aws_thing.r` no identity.
     for (before, after) in [
         // Line endings, a byte order mark and neighboring comments are kept.
         (

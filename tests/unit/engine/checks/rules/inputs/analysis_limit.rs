@@ -44,6 +44,8 @@ fn oversized_github_workflow_is_reported_only_if_it_runs_terraform_apply() {
     ] {
         // The finding underlines `on: push`, the first line of the workflow.
         let mark = format!("^^^^^^^^ analysis-limit: {limit}\n");
+        // Only a workflow that applies Terraform matters, so the one that ends in `echo` has no
+        // finding.
         for (last_step, mark) in [("terraform apply", &*mark), ("echo", "")] {
             let long_value = "a".repeat(4096);
             check(&formatdoc! {"
@@ -67,7 +69,7 @@ fn oversized_github_workflow_is_reported_only_if_it_runs_terraform_apply() {
 /// Each module is within the limit of 50,000 instances on its own. Only `b` is edited, so the
 /// results for `a` can be reused, but its instances must still be included in the total.
 #[test]
-fn instance_limit_includes_unchanged_modules_after_an_edit() {
+fn instances_in_unedited_modules_still_count_toward_the_limit_after_an_edit() {
     let module = |count: usize| {
         formatdoc! {r#"
             resource "aws_vpc" "v" {{

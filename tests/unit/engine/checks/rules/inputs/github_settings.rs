@@ -27,9 +27,12 @@ fn findings(files: &str) -> Vec<String> {
     findings.collect()
 }
 
-/// Checks `items` in the four ways to write a section: in HCL or YAML, and as a plain list or under
-/// an `items` key. Expects an error containing `message` at the text between `«` and `»`, or no
-/// finding if nothing is marked.
+/// Puts the list `items` under the top-level key `section`, and checks all four ways to write that:
+/// in HCL or YAML, and as a plain list or under an `items` key. The HCL and YAML can share `items`
+/// because both accept `{ name: "a" }`.
+///
+/// Expects an error containing `message` at the text between `«` and `»`, or no finding if nothing
+/// is marked.
 #[track_caller]
 fn check_items(section: &str, items: &str, message: &str) {
     for (extension, file) in [
@@ -141,10 +144,10 @@ fn too_many_variables_in_a_repository_or_environment_are_reported() {
 }
 
 #[test]
-fn invalid_sections_and_conflicting_files_are_reported() {
-    // `vendor` isn't a repository, so its file is ignored. `clone` and `probot` are nested
-    // repositories. Their YAML files may contain keys for Probot's Settings app, such as `labels`
-    // and `_extends`.
+fn mistakes_in_top_level_keys_and_a_second_settings_file_are_reported() {
+    // The root repository has both an HCL and a YAML file. `vendor` isn't a repository, so its file
+    // is ignored. `clone` and `probot` are nested repositories, and show that a YAML file may also
+    // contain keys for Probot's Settings app, such as `labels` and `_extends`.
     check(indoc! {r#"
         #- .github/settings.hcl
         variables = [{ name = "A", value = var.a }]
@@ -196,7 +199,7 @@ fn variables_over_the_total_size_limit_are_a_warning_except_on_enterprise_server
 }
 
 #[test]
-fn workflow_that_uses_a_pruned_environment_is_reported() {
+fn workflow_that_uses_an_undeclared_environment_is_reported_if_prune_deletes_it() {
     // With `prune`, undeclared environments are deleted. `LIVE` matches regardless of case and the
     // name in job `b` is unknown, so only `life` is reported.
     let files = indoc! {"
@@ -213,13 +216,13 @@ fn workflow_that_uses_a_pruned_environment_is_reported() {
     check(&format!(
         "{files}{indent}^^^^ warning github-settings: `life` is not declared"
     ));
-    // There is no finding without `prune`, or in a reusable workflow.
+    // There is no finding with `prune: false`, or in a reusable workflow (`on: workflow_call`).
     check(&files.replace("true", "false"));
     check(&files.replace("push", "workflow_call"));
 }
 
 #[test]
-fn fixes_remove_a_duplicate_and_escape_a_template() {
+fn quick_fixes_remove_a_duplicate_environment_and_escape_an_hcl_interpolation() {
     check_action(
         indoc! {r#"
             #- .github/settings.hcl
@@ -241,6 +244,7 @@ fn fixes_remove_a_duplicate_and_escape_a_template() {
         "Remove this declaration",
         "environments:\n- name: a\n# b\n- name: b\n",
     );
+    // In HCL, `${` starts an interpolation, so a value that contains it literally must escape it.
     let file = |value| format!("variables = [{{ name = \"A\", value = \"{value}\" }}]\n");
     check_action(
         &format!("#- .github/settings.hcl\n{}", file("${$0HOME}")),

@@ -8,7 +8,7 @@ use gantrycd_support::fixture::{Fixture, run_check};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn setting_that_other_blocks_override_for_every_stack_is_reported() {
+fn stack_setting_in_gantrycd_hcl_is_reported_if_another_block_always_takes_precedence() {
     let (sets_x, sets_y) = ("variables = { x = 1 }", "variables = { y = 1 }");
     // Each case is the setting in a `live/*` block, the label and setting of a later block that
     // takes precedence, and the key that is reported as unused, if any.

@@ -94,7 +94,8 @@ fn legacy_syntax_is_only_a_hint_if_all_callers_require_terraform_0_11() {
         (caller("a", "= 0.11.14"), "hint"),
         (caller("a", "~> 0.11.0"), "hint"),
         (caller("a", "< 0.12"), "hint"),
-        // Nothing calls `m` here, so it could be meant for any stack, and one old stack is enough.
+        // This stack calls a registry module instead, so nothing calls `m`. It could then be meant
+        // for any stack, and one old stack is enough.
         (
             caller("a", "= 0.11.14").replace("../m", "shop/m/aws"),
             "hint",
@@ -137,6 +138,8 @@ fn code_inside_a_block_comment_is_not_reported() {
           tags = { "gantrycd:resource-identity-realm" = "a/b" }
         }
     "#};
+    // Each case comments out `old`, with a nested `/*` or with other text right next to a
+    // delimiter.
     for comment in [
         format!("/*\n{old}/*\n*/\n"),
         format!("/*\n{old}# see /* here\n*/\n"),

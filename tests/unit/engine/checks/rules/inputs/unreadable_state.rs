@@ -9,7 +9,7 @@ use gantrycd_support::fixture::{Fixture, check};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn finding_is_at_the_backend_block_or_else_in_the_first_file() {
+fn corrupt_or_old_state_is_reported_at_the_backend_block_or_else_in_the_first_tf_file() {
     check(indoc! {r#"
         #- a/main.tf
         terraform {
@@ -29,7 +29,7 @@ fn finding_is_at_the_backend_block_or_else_in_the_first_file() {
 }
 
 #[test]
-fn finding_is_in_the_state_file_if_the_stack_has_no_configuration() {
+fn corrupt_state_is_reported_in_the_state_file_if_the_stack_has_no_configuration() {
     let fixture = Fixture::new("#- a/terraform.tfstate\n{\"version\": 4,\n");
     let findings = gantrycd_checks::run(&fixture.snapshot(), &Default::default());
     assert_eq!(findings.len(), 1);
@@ -167,6 +167,7 @@ fn errored_tfstate_is_used_only_if_it_is_newer_and_has_the_same_lineage() {
         let [stack] = Vec::from_iter(snapshot.stacks.plan_all())[..] else {
             panic!("expected exactly one stack");
         };
+        // The identity that the state records for the stack's only resource.
         let identity_in_state = stack.rows[0].recorded_claim().unwrap();
         assert_eq!(&*identity_in_state.id, expected);
         assert_eq!(stack.unreadable.len(), unreadable);

@@ -7,7 +7,7 @@ use gantrycd_support::fixture::{Fixture, check, check_action, check_no_action};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn valid_settings_are_not_reported() {
+fn valid_gantrycd_hcl_has_no_findings() {
     check(indoc! {r#"
         #- gantrycd.hcl
         checks {
@@ -33,7 +33,7 @@ fn valid_settings_are_not_reported() {
 }
 
 #[test]
-fn unknown_blocks_and_keys_are_reported() {
+fn unknown_blocks_and_keys_in_gantrycd_hcl_are_reported() {
     check(indoc! {r#"
         #- gantrycd.hcl
         state {
@@ -68,7 +68,7 @@ fn unknown_blocks_and_keys_are_reported() {
 }
 
 #[test]
-fn values_of_the_wrong_type_are_reported() {
+fn values_of_the_wrong_type_in_gantrycd_hcl_are_reported() {
     check(indoc! {r#"
         #- gantrycd.hcl
         checks {
@@ -131,7 +131,7 @@ fn values_of_the_wrong_type_are_reported() {
 }
 
 #[test]
-fn invalid_globs_are_reported() {
+fn invalid_globs_in_gantrycd_hcl_are_reported() {
     check(indoc! {r#"
         #- gantrycd.hcl
         checks {
@@ -153,7 +153,7 @@ fn invalid_globs_are_reported() {
 }
 
 #[test]
-fn mistakes_in_block_labels_are_reported() {
+fn misnamed_repeated_or_incomplete_blocks_in_gantrycd_hcl_are_reported() {
     check(indoc! {r#"
         #- gantrycd.hcl
         stack "live/acount" {}
@@ -194,7 +194,7 @@ fn mistakes_in_block_labels_are_reported() {
 }
 
 #[test]
-fn variables_that_are_not_constant_are_reported() {
+fn variable_values_in_gantrycd_hcl_that_are_not_constant_are_reported() {
     check(indoc! {r#"
         #- gantrycd.hcl
         variables = {
@@ -219,7 +219,7 @@ fn variables_that_are_not_constant_are_reported() {
 }
 
 #[test]
-fn syntax_errors_are_reported_once() {
+fn syntax_errors_in_gantrycd_hcl_are_reported_once() {
     // Errors in `gantrycd.hcl` aren't reported again under `syntax`, which covers `main.tf` as
     // usual.
     check(indoc! {r#"
@@ -265,7 +265,7 @@ fn gantrycd_hcl_in_a_subdirectory_is_ignored() {
 }
 
 #[test]
-fn fix_corrects_a_misspelled_key_value_or_label() {
+fn fix_corrects_a_typo_in_gantrycd_hcl() {
     // Checks that the fix named `title` turns `gantrycd.hcl` from `before` into `after`, in a
     // workspace with the stack `a`.
     let check_fix = |before: &str, title: &str, after: &str| {
@@ -357,7 +357,7 @@ fn fix_corrects_a_misspelled_key_value_or_label() {
 }
 
 #[test]
-fn no_fix_is_offered_unless_exactly_one_correction_fits() {
+fn typo_in_gantrycd_hcl_has_no_fix_unless_exactly_one_correction_fits() {
     // The intended key is already set.
     check_no_action(indoc! {r#"
         #- gantrycd.hcl
@@ -395,7 +395,7 @@ fn count_fixes(text: &str) -> usize {
 }
 
 #[test]
-fn no_fix_is_offered_if_it_would_cause_another_mistake() {
+fn typo_in_gantrycd_hcl_has_no_fix_if_correcting_it_would_cause_another_error() {
     for text in [
         // The value is a heredoc, which includes the end of its line.
         indoc! {"
@@ -413,7 +413,8 @@ fn no_fix_is_offered_if_it_would_cause_another_mistake() {
         "chekcs {}\ncheks {}",
         // The key is already set.
         "variables = {}\nvariables {}",
-        // The similar name is a block instead of an argument or the reverse, or it takes no label.
+        // Correcting the name wouldn't be enough: `variables` isn't a block, `checks` and `states`
+        // take no label, and `checks` can't be set with `=`.
         r#"variable "realm" {}"#,
         r#"check "x" {}"#,
         r#"state "x" {}"#,
@@ -455,7 +456,7 @@ fn gantrycd_hcl_that_is_a_broken_symlink_is_reported() {
 }
 
 #[test]
-fn stack_blocks_without_an_effect_are_reported() {
+fn stack_blocks_in_gantrycd_hcl_that_have_no_effect_are_reported() {
     // `DIR@NAME` is the stack for a Terraform workspace or backend configuration. `a@dev` and
     // `b@blue` exist. `c` is bound to one HCP Terraform workspace, so it can't have others.
     check(indoc! {r#"
@@ -490,9 +491,10 @@ fn stack_blocks_without_an_effect_are_reported() {
 /// Directly before `@`, `**` only matches one directory level. Both stacks have a state for the
 /// Terraform workspace `dev`.
 #[test]
-fn double_star_glob_that_misses_a_nested_stack_is_reported() {
+fn stack_glob_in_gantrycd_hcl_is_reported_if_its_double_star_misses_a_nested_stack() {
     let expected_finding =
         "^^^^^^^^^^^^^^^^^^ workspace-file: This block doesn't match stack `src/b/c@dev`\n";
+    // Each case is the glob in the `stack` block, and the `^^^` line expected under it, if any.
     for (label, mark) in [("src/**@dev", expected_finding), ("src/**/*@dev", "")] {
         let stacks = ["a", "b/c"].map(|it| {
             formatdoc! {"

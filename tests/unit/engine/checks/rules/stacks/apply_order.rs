@@ -21,7 +21,7 @@ const AWS: &str = indoc! {"
       allowed_account_ids = ['111122223333']
     }
 "};
-/// This and the next two constants are lines of a state.
+/// A line of a state, as are [`RECORD`] and [`PARAMETER`].
 const ZONE: &str = "aws_route53_zone.x arn=arn:aws:route53:::hostedzone/Z1";
 const RECORD: &str = "aws_route53_record.x .zone_id=Z1";
 const PARAMETER: &str =
@@ -47,7 +47,8 @@ fn stack(name: &str, configuration: &str, state: &str) -> String {
     text.replace('\'', "\"")
 }
 
-/// Takes the result of [`stack`], and replaces its state with a backend that hasn't been fetched.
+/// Takes the `files` that [`stack`] returned for `name`, and replaces the state file with an S3
+/// backend block, so that the stack's state is unknown.
 fn without_state(name: &str, files: &str) -> String {
     files.replace(
         &format!("#- {name}/terraform.tfstate\noutput.x"),
@@ -76,9 +77,8 @@ fn read_output(name: &str) -> String {
     )
 }
 
-/// Asserts the findings, written as `STACK: TITLE`, and the apply order, in which `a b | c` means
-/// that `a` and `b` can be applied in parallel, followed by `c`. Returns the findings' full
-/// messages.
+/// Asserts the findings' `titles`, each written as `STACK: TITLE`, and the `waves` of the apply
+/// order. Returns the findings' full messages.
 #[track_caller]
 fn assert_order(stacks: &[String], titles: &[&str], waves: &str) -> String {
     let (text, mut messages) = (stacks.concat(), String::new());
@@ -124,7 +124,7 @@ fn destroying_a_zone_waits_for_stacks_that_remove_their_records() {
 }
 
 #[test]
-fn no_order_is_needed_if_the_zone_or_the_record_is_not_destroyed() {
+fn no_apply_order_is_needed_if_a_dns_zone_or_its_record_is_not_destroyed() {
     for a in [
         "resource 'aws_route53_zone' 'x' {}",
         &forget("aws_route53_zone.x"),
@@ -160,8 +160,10 @@ fn destroying_a_subnet_waits_for_the_stack_that_stops_using_it() {
 }
 
 #[test]
-fn attachment_that_also_references_its_policy_by_arn_is_reported_once() {
+fn destroying_a_policy_that_another_stack_detaches_is_reported_once() {
     let arn = "arn:aws:iam::111122223333:policy/p";
+    // The attachment both belongs to the policy and contains its ARN, which could cause two
+    // findings.
     let state = format!("aws_iam_role_policy_attachment.x .role=r .policy_arn={arn}");
     let stacks = [
         stack("a", "", &format!("aws_iam_policy.x arn={arn}")),
@@ -196,6 +198,7 @@ fn authoritative_iam_binding_waits_for_the_stack_that_deletes_a_member() {
             "b | a",
         );
     }
+    // If `b` only drops the member from its state, it deletes nothing.
     let b = stack("b", &forget("google_project_iam_member.x"), member);
     assert_order(&[binding("'group:b@x.example'"), b], &[], "a b");
 }
@@ -203,7 +206,8 @@ fn authoritative_iam_binding_waits_for_the_stack_that_deletes_a_member() {
 #[test]
 fn stack_that_recreates_an_object_waits_until_the_old_stack_has_destroyed_it() {
     // The block has moved from `b` to `a`. The `allow` comment accepts that the object is destroyed
-    // and created again.
+    // and created again. Each case is the block, its line in the state of `b`, and what the title
+    // calls the object.
     for (block, state, noun) in [
         (
             "resource 'aws_ssm_parameter' 'x' { name = '/old' }",
@@ -240,7 +244,8 @@ fn consumer_waits_for_the_stack_that_adds_a_required_output() {
         &[title],
         "a | b",
     );
-    // An existing output, or one wrapped in `try`, orders the stacks but is not reported.
+    // Reading an existing output, or `try(….outputs.new, 1)`, orders the stacks but is not
+    // reported.
     let optional = read_output("new")
         .replace("= data.", "= try(data.")
         .replace("new }", "new, 1) }");
@@ -260,7 +265,8 @@ fn output_is_not_assumed_to_be_new_while_the_upstream_state_is_unknown() {
     let b = read_output("one") + "locals { two = data.terraform_remote_state.a.outputs.two }";
     let mut stacks = vec![a.replace('\'', "\""), stack("b", &b, "")];
     assert_order(&stacks, &[], "a | b");
-    // A refresh has shown that `a` has no state at all, so its outputs must be new.
+    // This cached result of `gantrycd-ls refresh` says that `a` has no state at all, so its
+    // outputs must be new. Only the first one is reported.
     let absent = r#"{"version": 2, "name": "a", "no_state": true, "resources": []}"#;
     stacks.push(format!("#- .gantrycd/state/a.json\n{absent}\n"));
     assert_order(
@@ -271,7 +277,7 @@ fn output_is_not_assumed_to_be_new_while_the_upstream_state_is_unknown() {
 }
 
 #[test]
-fn output_read_in_a_shared_module_is_reported_once() {
+fn new_output_that_two_stacks_read_through_a_shared_module_is_reported_once() {
     let a = stack("a", "output 'new' { value = 1 }", "");
     let [b, c] = ["b", "c"].map(|name| stack(name, "module 'm' { source = '../m' }", ""));
     let text = formatdoc! {"
@@ -291,6 +297,8 @@ fn data_source_for_a_new_name_waits_for_the_stack_that_renames_the_object() {
     // The owner is named `z` here and below, so that alphabetical order cannot put it first by
     // accident.
     for (state, noun) in [(PARAMETER, "parameter"), (secret, "secret")] {
+        // `z` replaces `/old` with a resource named `/new`, and the data source `x` in `b` switches
+        // from `/old` to `/new` too.
         let (resource_type, _) = state.split_once('.').unwrap();
         let block = format!("'{resource_type}' 'new' {{ name = '/new' }}");
         let reader = format!("data {}", block.replace("'new'", "'x'"));
@@ -312,7 +320,7 @@ fn new_data_source_waits_only_for_a_new_object_in_its_account_and_region() {
     assert_order(&[owner(""), reader(AWS)], &[title], "z | b");
     // The parameter exists already.
     assert_order(&[owner(PARAMETER), reader(AWS)], &[], "b z");
-    // The data source looks in another account or region.
+    // The data source looks in another account (`999922223333`) or region (`eu-north-1`).
     for provider in [&AWS.replace("1111", "9999"), &AWS.replace("west", "north")] {
         assert_order(&[owner(""), reader(provider)], &[], "b z");
     }
@@ -330,12 +338,14 @@ fn new_data_source_waits_only_for_a_new_object_in_its_account_and_region() {
 
 #[test]
 fn stack_that_stops_reading_a_destroyed_object_goes_first_without_a_finding() {
+    // `a` destroys the parameter. `b` deletes its data source or points it at another parameter,
+    // and goes first even though it reads an output of `a`.
     let (a, state) = (stack("a", "", PARAMETER), format!("data.{PARAMETER}"));
     for b in ["", "data 'aws_ssm_parameter' 'x' { name = '/other' }"] {
         let b = stack("b", &(read_output("x") + b), &state);
         assert_order(&[a.clone(), b], &[], "b | a");
     }
-    // The need for a new output takes precedence.
+    // If `b` also needs an output that `a` is about to add, `a` goes first after all.
     let b = stack("b", &read_output("new"), &state);
     let a = stack("a", "output 'new' { value = 1 }", PARAMETER);
     assert_order(
@@ -346,9 +356,9 @@ fn stack_that_stops_reading_a_destroyed_object_goes_first_without_a_finding() {
 }
 
 #[test]
-fn required_order_overrides_only_the_dependencies_that_contradict_it() {
-    // The outputs alone would give the order `a | b | c`, but `c` must delete its record before `a`
-    // destroys the zone.
+fn stack_that_must_go_first_is_moved_ahead_while_the_others_keep_their_dependency_order() {
+    // `b` reads an output of `a`, and `c` one of `b`. That alone would give the order `a | b | c`,
+    // but `c` must delete its record before `a` destroys the zone.
     let reads_b = read_output("x").replace("../a/", "../b/");
     let stacks = [
         stack("a", "", ZONE),
@@ -378,7 +388,8 @@ fn stacks_that_wait_for_each_other_are_told_to_split_the_change() {
     assert_eq!(messages.matches(advice).count(), 2, "{messages}");
 }
 
-const OLD_GROUP: &str =
+/// The state line of a log group named `old`.
+const LOG_GROUP_STATE: &str =
     "aws_cloudwatch_log_group.x .name=old arn=arn:aws:logs:eu-west-1:111122223333:log-group:old";
 
 fn log_group(name: &str) -> String {
@@ -401,7 +412,7 @@ fn new_log_stream_waits_only_for_a_log_group_that_is_certainly_new() {
     // Without state, the group may exist already. It goes first to be safe, but isn't reported.
     assert_order(&[without_state("z", &new), b.clone()], &[], "z | b");
     // The order is irrelevant if the group exists already, or has a different name.
-    let applied = stack("z", &log_group("old"), OLD_GROUP);
+    let applied = stack("z", &log_group("old"), LOG_GROUP_STATE);
     for z in [applied, stack("z", &log_group("other"), "")] {
         assert_order(&[z, b.clone()], &[], "b z");
     }
@@ -411,7 +422,7 @@ fn new_log_stream_waits_only_for_a_log_group_that_is_certainly_new() {
 fn no_order_is_safe_if_a_log_stream_switches_to_the_new_name_of_its_group() {
     let state = "aws_cloudwatch_log_stream.x .log_group_name=old";
     let stacks = [
-        stack("a", &log_group("new"), OLD_GROUP),
+        stack("a", &log_group("new"), LOG_GROUP_STATE),
         stack("b", &log_stream("new"), state),
     ];
     let titles = [
@@ -475,14 +486,14 @@ fn destroyed_log_group_is_only_informational_if_its_consumer_has_an_empty_state(
         #- b/terraform.tfstate
         {empty}
     "};
-    let text = stack("a", "", OLD_GROUP) + &b.replace('\'', "\"");
+    let text = stack("a", "", LOG_GROUP_STATE) + &b.replace('\'', "\"");
     let findings = run_without_data_loss(&Fixture::new(&text).snapshot(), &Default::default());
     let found = Vec::from_iter(findings.iter().map(|it| (it.code, it.severity)));
     assert_eq!(found, [("destroys-parent", Severity::Information)]);
 }
 
 #[test]
-fn finding_is_updated_when_the_upstream_stack_is_edited() {
+fn adding_or_removing_an_object_upstream_updates_the_finding_in_the_waiting_stack() {
     let block = "'aws_ssm_parameter' 'x' { name = '/new' }";
     let reader = stack("b", &format!("{AWS}data {block}"), "");
     let fixture = Fixture::new(&(stack("a", AWS, "") + &reader));

@@ -19,14 +19,15 @@ use indoc::{formatdoc, indoc};
 
 /// The topic as it appears in a state file.
 const TOPIC: &str = "aws_sns_topic.t arn=arn:aws:sns:eu-west-1:111122223333:prod-pages";
+/// A data source that reads the topic.
 const READER: &str = "data 'aws_sns_topic' 't' { name = 'prod-pages' }";
 /// A call to a module that isn't installed, so its contents are unknown.
-const REMOTE_CALL: &str = "module 'm' { source = 'org/m/aws' }";
+const UNINSTALLED_MODULE: &str = "module 'm' { source = 'org/m/aws' }";
 /// A data source that reads the topic if `var.env` is `prod`.
-const BY_VARIABLE: &str =
+const READER_BY_VARIABLE: &str =
     "variable 'env' {}\ndata 'aws_sns_topic' 't' { name = '${var.env}-pages' }";
 
-/// The severity of the most severe conflict, along with part of its message.
+/// The severity of the most severe finding, along with part of its message.
 #[derive(Clone, Copy, Debug)]
 enum Expected {
     NoFinding,
@@ -75,10 +76,10 @@ fn topic_stacks(a: &str, address: &str, b: &str) -> String {
 }
 
 #[test]
-fn data_source_in_an_unreadable_module_is_a_warning_until_the_call_is_removed() {
+fn destroying_a_topic_read_inside_an_unreadable_module_is_a_warning_until_the_call_is_removed() {
     for (b, expected) in [
         (
-            REMOTE_CALL,
+            UNINSTALLED_MODULE,
             Warning(
                 "`module.m` is not installed. To be sure, run `gantrycd-ls refresh --modules b`",
             ),
@@ -106,7 +107,8 @@ fn data_source_in_an_unreadable_module_is_a_warning_until_the_call_is_removed() 
 }
 
 #[test]
-fn data_source_is_reported_unless_it_certainly_looks_up_another_object() {
+fn destroying_a_topic_is_reported_unless_its_data_source_certainly_looks_up_another_one() {
+    // Returns the data source with the given body, and a variable `env` whose value is unknown.
     let data = |body: &str| {
         formatdoc! {"
             variable 'env' {{}}
@@ -114,10 +116,12 @@ fn data_source_is_reported_unless_it_certainly_looks_up_another_object() {
             {body}
             }}"}
     };
-    let default = |value: &str| BY_VARIABLE.replace("{}", &format!("{{ default = '{value}' }}"));
+    // Returns `READER_BY_VARIABLE` with `value` as the default of `var.env`.
+    let default =
+        |value: &str| READER_BY_VARIABLE.replace("{}", &format!("{{ default = '{value}' }}"));
     for (b, expected) in [
         (
-            BY_VARIABLE.to_owned(),
+            READER_BY_VARIABLE.to_owned(),
             Warning("the value of `var.env` is unknown"),
         ),
         // A default that matches the state confirms the name. A different one may be overridden.
@@ -126,7 +130,7 @@ fn data_source_is_reported_unless_it_certainly_looks_up_another_object() {
         // A variable file is trusted, and selects another topic.
         (
             formatdoc! {"
-                {BY_VARIABLE}
+                {READER_BY_VARIABLE}
                 #- b/terraform.tfvars
                 env = 'dev'"},
             NoFinding,
@@ -160,13 +164,14 @@ fn data_source_is_reported_unless_it_certainly_looks_up_another_object() {
 }
 
 #[test]
-fn data_source_with_an_unknown_count_is_only_a_warning() {
+fn destroying_a_topic_is_only_a_warning_if_its_data_source_has_an_unknown_count() {
     let data = indoc! {"
         data 'aws_sns_topic' 't' {
           count = var.n
           name = 'prod-pages'
         }"};
     let unknown = Warning("the instances of `data.aws_sns_topic.t[0]` are unknown");
+    // Each case is the body of the `variable "n"` block, and the expected finding.
     for (variable, expected) in [
         ("", unknown),
         // The state contains an instance, so this default may be overridden.
@@ -179,14 +184,15 @@ fn data_source_with_an_unknown_count_is_only_a_warning() {
 }
 
 #[test]
-fn consumer_known_only_from_its_state_is_a_warning() {
+fn destroying_a_topic_is_only_a_warning_if_the_consumers_configuration_is_missing() {
+    // Remove `b/main.tf`, which leaves only the state of `b`.
     let text = topic_stacks("", "data.aws_sns_topic.t", "").replace("#- b/main.tf\n", "");
     assert_conflict(&text, Warning("its configuration is not in this workspace"));
 }
 
 #[test]
 fn destroyed_topic_is_an_error_if_any_consumer_certainly_reads_it() {
-    let uncertain = topic_stacks("", "data.aws_sns_topic.t", BY_VARIABLE);
+    let uncertain = topic_stacks("", "data.aws_sns_topic.t", READER_BY_VARIABLE);
     let certain = formatdoc! {"
         #- c/main.tf
         {READER}
@@ -196,7 +202,8 @@ fn destroyed_topic_is_an_error_if_any_consumer_certainly_reads_it() {
 }
 
 #[test]
-fn severity_depends_on_whether_a_new_resource_recreates_the_object() {
+fn destroying_a_topic_is_an_error_unless_a_new_resource_may_take_its_name() {
+    // Returns a new topic for `a` with the given body, and a variable `env` whose value is unknown.
     let new = |body: &str| {
         formatdoc! {"
             variable 'env' {{}}
@@ -205,6 +212,7 @@ fn severity_depends_on_whether_a_new_resource_recreates_the_object() {
             }}"}
     };
     let by_variable = new("name = '${var.env}-pages'");
+    // Returns `by_variable` with `value` as the default of `var.env`.
     let default = |value: &str| by_variable.replace("{}", &format!("{{ default = '{value}' }}"));
     let unknown =
         Warning("stack `a` may create an object with the same name: the value of `var.env`");
@@ -213,17 +221,21 @@ fn severity_depends_on_whether_a_new_resource_recreates_the_object() {
     for (a, expected) in [
         (by_variable.clone(), unknown),
         (default("prod"), NoFinding),
+        // A default that gives another name may be overridden.
         (default("dev"), unknown),
         (
             new("name = x.y.z"),
             Warning("the value of `aws_sns_topic.new.name` is unknown"),
         ),
+        // No value of `var.env` turns these into `prod-pages`.
         (new("name = 'new-${var.env}'"), Error),
         (new("name = '${var.env}-alerts'"), Error),
+        // The new resource is a queue, which can't replace a topic.
         (
             new("name = var.env").replace("sns_topic", "sqs_queue"),
             Error,
         ),
+        // An unknown `count` only matters if the name matches, and `count = 0` creates nothing.
         (
             new("count = var.env\nname = 'prod-pages'"),
             Warning("instances of `aws_sns_topic.new`"),
@@ -246,6 +258,7 @@ fn severity_depends_on_whether_a_new_resource_recreates_the_object() {
 
 #[test]
 fn no_finding_if_a_new_topic_and_the_data_source_use_the_same_name_expression() {
+    // Each case is the name of the new topic in `a`. `b` looks up `${var.env}-pages`.
     for (name, expected) in [
         ("'${var.env}-pages'", NoFinding),
         // This expands to the same expression.
@@ -258,7 +271,7 @@ fn no_finding_if_a_new_topic_and_the_data_source_use_the_same_name_expression() 
             locals {{ prefix = '${{var.env}}-' }}
             resource 'aws_sns_topic' 'new' {{ name = {name} }}"};
         assert_conflict(
-            &topic_stacks(&a, "data.aws_sns_topic.t", BY_VARIABLE),
+            &topic_stacks(&a, "data.aws_sns_topic.t", READER_BY_VARIABLE),
             expected,
         );
     }
@@ -268,6 +281,7 @@ fn no_finding_if_a_new_topic_and_the_data_source_use_the_same_name_expression() 
 fn tainted_topic_is_assumed_to_be_recreated_under_the_same_name() {
     let a = "resource 'aws_sns_topic' 't' { name = x.y.z }";
     let text = topic_stacks(a, "data.aws_sns_topic.t", READER);
+    // Mark the topic as tainted in the state of `a`.
     assert_conflict(
         &text.replacen(TOPIC, &format!("{TOPIC} tainted"), 1),
         NoFinding,
@@ -276,8 +290,9 @@ fn tainted_topic_is_assumed_to_be_recreated_under_the_same_name() {
 
 #[test]
 fn uninstalled_module_is_assumed_to_create_only_resource_types_found_in_its_state() {
-    let text = topic_stacks(REMOTE_CALL, "data.aws_sns_topic.t", READER);
-    // If the module already manages a topic, it might also create the destroyed one again.
+    let text = topic_stacks(UNINSTALLED_MODULE, "data.aws_sns_topic.t", READER);
+    // Each case is a resource that is added under `module.m` in the state of `a`. If the module
+    // already manages a topic, it might also create the destroyed one again.
     for (state, expected) in [
         (
             "aws_sns_topic.other untaggable",
@@ -301,8 +316,9 @@ const REMOTE_STATE: &str = indoc! {"
     variable 'on' {}
 "};
 
-/// Returns two stacks, of which `a` removes its output `old` and keeps `kept`. It never had an
-/// output `never`. In the configuration `b`, `OUT` stands for the outputs of `a`.
+/// Returns two stacks. Stack `a` removes its output `old`, keeps its output `kept`, and has never
+/// had one called `never`. The argument is the configuration of stack `b`, in which `OUT` stands
+/// for `data.terraform_remote_state.a.outputs`.
 fn output_stacks(b: &str) -> String {
     let backend = indoc! {"
         terraform {
@@ -408,7 +424,9 @@ fn removed_output_is_reported_unless_its_reference_is_never_evaluated() {
 }
 
 #[test]
-fn remote_state_with_a_syntax_error_or_unknown_count_is_only_a_warning() {
+fn removing_an_output_is_only_a_warning_if_the_remote_state_block_is_invalid_or_may_be_disabled() {
+    // Each case is an extra argument for the `terraform_remote_state` block, the expression that
+    // `b` reads, and the expected finding.
     for (argument, read, expected) in [
         (
             "x = (",
@@ -438,8 +456,10 @@ fn remote_state_with_a_syntax_error_or_unknown_count_is_only_a_warning() {
 const APPLIED: &str = "#- b/terraform.tfstate\ndata.terraform_remote_state.a untaggable";
 
 #[test]
-fn partly_known_remote_state_path_is_a_warning_if_it_may_match_the_owner() {
+fn removing_an_output_is_a_warning_if_a_partly_known_remote_state_path_may_point_to_its_stack() {
     let unknown = Warning("the location of the state that `data.terraform_remote_state.a` reads");
+    // Each case is the `path` in the `terraform_remote_state` block, the expression that `b` reads,
+    // the state file of `b`, and the expected finding.
     for (path, read, state, expected) in [
         (
             "../${var.on}/terraform.tfstate",
@@ -484,6 +504,8 @@ fn partly_known_remote_state_path_is_a_warning_if_it_may_match_the_owner() {
 
 #[test]
 fn uninstalled_module_is_assumed_to_need_every_output_passed_to_it() {
+    // Each case is the module call's arguments. Whether the module needs `old` is uncertain if it
+    // receives all the outputs, and certain if it receives `old` itself.
     for (arguments, expected) in [
         ("net = OUT", Warning("`module.m` is not installed")),
         (
@@ -507,11 +529,13 @@ fn uninstalled_module_is_assumed_to_need_every_output_passed_to_it() {
 
 #[test]
 fn finding_is_updated_when_the_consumer_switches_to_another_output() {
+    // The path of the remote state is only partly known, and `b/use.tf` starts out empty.
     let source = REMOTE_STATE.replace("../a/", "../${var.on}/");
     let text = output_stacks(&format!("{source}#- b/use.tf\n{APPLIED}\n"));
     let fixture = Fixture::new(&text.replace('\'', "\""));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
+    // Each step is the output that `b` reads, and the number of findings.
     for (name, count) in [("old", 1), ("kept", 0), ("old", 1)] {
         let text = format!("locals {{ a = data.terraform_remote_state.a.outputs.{name} }}\n");
         workspace.open_document(&fixture.path("b/use.tf"), Source::new(&text));
@@ -523,10 +547,11 @@ fn finding_is_updated_when_the_consumer_switches_to_another_output() {
 }
 
 #[test]
-fn consumer_with_an_empty_state_is_only_informational() {
+fn breaking_a_consumer_whose_state_is_empty_is_only_informational() {
     let empty =
         "#- b/terraform.tfstate\n{'version': 4, 'serial': 9, 'outputs': {}, 'resources': []}";
     let arn = TOPIC.split_once('=').unwrap().1;
+    // Returns stack `a`, which destroys the topic, and stack `b` with the given configuration.
     let object = |b: &str| {
         formatdoc! {"
             #- a/terraform.tfstate
@@ -539,6 +564,7 @@ fn consumer_with_an_empty_state_is_only_informational() {
             }}
             {b}"}
     };
+    // Returns two stacks, where `b` reads the output `name` from `a`.
     let output = |name: &str| output_stacks(&format!("{REMOTE_STATE}locals {{ a = OUT.{name} }}"));
     // Each case is a consumer, and its finding while it has no state file at all. An empty state
     // suggests instead that the stack was torn down and may never be applied again.
@@ -559,7 +585,7 @@ fn consumer_with_an_empty_state_is_only_informational() {
 }
 
 #[test]
-fn conflict_with_a_resource_in_an_uninstalled_module_is_a_warning() {
+fn breaking_a_resource_in_an_uninstalled_module_is_only_a_warning() {
     let policy = "arn:aws:iam::111122223333:policy/p";
     let attachment = format!("aws_iam_role_policy_attachment.x .role=r .policy_arn={policy}");
     let bucket_policy = "aws_s3_bucket_policy.x .bucket=logs";
@@ -608,8 +634,9 @@ fn conflict_with_a_resource_in_an_uninstalled_module_is_a_warning() {
                 #- b/main.tf
                 {b}"}
         };
-        assert_conflict(&text(REMOTE_CALL), expected);
-        // With `count = 0`, `b` deletes its resource. Only the attachment has to be deleted first.
+        assert_conflict(&text(UNINSTALLED_MODULE), expected);
+        // With `count = 0`, `b` deletes its resource, which ends every conflict. In the first case,
+        // `b` must still be applied first, to detach the policy before `a` destroys it.
         let destroys_attached_policy = a_state.starts_with("aws_iam_policy");
         assert_conflict(
             &text(indoc! {"

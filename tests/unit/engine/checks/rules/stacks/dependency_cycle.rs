@@ -14,8 +14,9 @@ fn arn(name: &str) -> String {
     format!("arn=arn:aws:sqs:eu-west-1:111122223333:{name}")
 }
 
-/// Returns an applied stack that owns a queue named after it and reads the queues of the stacks in
-/// `reads`. Unless `mark` is empty, it's the finding expected at each data source.
+/// Returns an applied stack that owns a queue named after it. For each stack in `reads`, it has a
+/// data source, named after that stack, that has read its queue. `mark` is the `CODE: TEXT` of the
+/// finding expected at each data source, or empty for none.
 fn stack(name: &str, reads: &[&str], mark: &str) -> String {
     let mut configuration = formatdoc! {r#"
         #- {name}/main.tf
@@ -77,7 +78,7 @@ fn only_stacks_on_the_cycle_are_reported() {
 }
 
 #[test]
-fn data_source_with_several_instances_is_reported_once() {
+fn cycle_through_a_data_source_with_several_instances_is_reported_once() {
     let a = arn("a");
     let b = arn("b");
     check_without_data_loss(&formatdoc! {r#"
@@ -114,13 +115,14 @@ fn stacks_without_a_cycle_are_not_reported() {
         ]
         .concat(),
     );
-    // An ignore comment removes the dependency.
+    // An ignore comment above the data source in `b` removes the dependency.
     let ignored = stack("b", &["a"], "").replace(
         "data \"",
         "# gantrycd:resource-identity: ignore=true\ndata \"",
     );
     check(&[stack("a", &["b"], ""), ignored].concat());
-    // A queue with another realm tag (in an emulator, say) is a different object despite its ARN.
+    // The state of `b` says that the queue it read has a realm tag (as in an emulator), so it isn't
+    // the queue of `a`, despite the same ARN.
     let in_other_realm = stack("b", &["a"], "").replace(
         &format!("a {}\n", arn("a")),
         &format!("a {} realm=x\n", arn("a")),
@@ -130,8 +132,8 @@ fn stacks_without_a_cycle_are_not_reported() {
     check(&stack("a", &["a"], ""));
 }
 
-/// Returns stack `a`, which reads from `b`, and stack `b` with the extra blocks `b` in its
-/// configuration and the extra line `instance` in its state.
+/// Returns stack `a`, which reads the queue of `b`, and stack `b`. The argument `b` is added to the
+/// configuration of stack `b`, and the line `instance` to its state.
 fn with_edited_b(b: &str, instance: &str) -> String {
     let queue = arn("b");
     let read = formatdoc! {r#"
@@ -163,6 +165,7 @@ fn message_says_whether_the_next_apply_creates_keeps_or_resolves_the_cycle() {
               {argument}
             }}"#}
     };
+    // Returns the data source `x` for the queue of the stack `name`.
     let data_source_for =
         |name: &str| data_source(&format!(r#"arn = "{}""#, &arn(name)["arn=".len()..]));
     // The state line that shows that `x` has already read the queue of `a`.
@@ -219,7 +222,8 @@ fn message_says_whether_the_next_apply_creates_keeps_or_resolves_the_cycle() {
     );
     assert_eq!(finding_lines(&with_edited_b("", &instance)), information);
 
-    // One data source stops reading from `a`, but another still does.
+    // The data sources `x` and `y` have both read from `a`. Now `x` switches to another queue, but
+    // `y` keeps the cycle alive.
     let both = format!(
         "{}\n{}",
         data_source_for("c"),
@@ -255,7 +259,7 @@ fn message_says_whether_the_next_apply_creates_keeps_or_resolves_the_cycle() {
 }
 
 #[test]
-fn reported_path_prefers_dependencies_that_are_already_applied() {
+fn cycle_in_the_message_follows_applied_dependencies_rather_than_a_new_shortcut() {
     // The state has the path b → c → a, and a new data source adds the shortcut b → a. It's
     // inserted at the end of `b/main.tf`, just before the line that starts the state file.
     let shortcut = formatdoc! {r#"

@@ -30,9 +30,9 @@ const BREAKS_READ: &str = "error: The next apply destroys a topic that stack `b`
 const MAY_BREAK_READ: &str = "warning: The next apply destroys a topic that stack `b` reads";
 const BREAKS_USE: &str = "warning: The next apply destroys a topic that stack `b` uses";
 
-/// Returns two stacks with the configurations `a` and `b`. The state of `a` contains `instance`.
-/// The state of `b` contains a data source that has read that object, and the resource
-/// `aws_x.user`.
+/// Returns two stacks with the configurations `a` and `b`. `instance` is the line for the object in
+/// the state of `a`. The state of `b` contains a data source that has read that object, and the
+/// resource `aws_x.user`.
 fn stacks(instance: &str, a: &str, b: &str) -> Fixture {
     let text = formatdoc! {"
         #- a/terraform.tfstate
@@ -129,7 +129,7 @@ fn destroying_a_topic_is_reported_unless_one_with_the_same_name_replaces_it() {
 }
 
 #[test]
-fn new_unreadable_module_lowers_the_error_to_a_warning_that_names_it() {
+fn destroying_a_topic_is_only_a_warning_if_a_new_unreadable_module_may_recreate_it() {
     let instance = "aws_sns_topic.t arn=ARN";
     let remote = "module 'dns' { source = 'org/dns/aws' }";
     let nested = formatdoc! {"
@@ -194,7 +194,9 @@ fn recreated_security_group_breaks_lookups_by_id_but_not_by_name() {
     let instance =
         "aws_security_group.g arn=arn:aws:ec2:eu-west-1:111122223333:security-group/sg-1 .name=web";
     let successor = "resource 'aws_security_group' 'new' { name = 'web' }";
-    // The successor has the same name as the old group, but AWS assigns it a new ID.
+    // Each case is the configuration of `a`, the argument of the data source in `b`, and whether
+    // the lookup breaks. The successor has the same name as the old group, but AWS assigns it a new
+    // ID.
     for (a, argument, breaks) in [
         ("", "name = 'web'", true),
         ("", "name = 'db'", false),
@@ -286,9 +288,11 @@ fn destroying_an_object_is_reported_if_an_argument_depends_on_its_arn() {
     );
 }
 
-/// Each expression is evaluated, whether or not the ARN appears literally anywhere in the file.
+/// Each expression must be evaluated even if the ARN appears nowhere in the text of the file, so
+/// every case runs both with and without a comment that contains it. `START` stands for the ARN up
+/// to the name of the topic.
 #[test]
-fn computed_arn_is_detected_whether_or_not_a_comment_spells_it_out() {
+fn reference_to_a_destroyed_topic_is_found_when_an_expression_computes_its_arn() {
     const START: &str = "arn:aws:sns:eu-west-1:111122223333";
     for (value, expected) in [
         ("'START:${local.topic}'", BREAKS_USE),
@@ -338,7 +342,7 @@ fn computed_arn_is_detected_whether_or_not_a_comment_spells_it_out() {
 }
 
 #[test]
-fn saving_a_file_that_an_argument_reads_updates_the_finding() {
+fn finding_disappears_when_the_destroyed_arn_is_removed_from_a_file_that_the_consumer_reads() {
     let b = indoc! {"
         resource 'aws_x' 'user' { target = trimspace(file('t.txt')) }
         #- b/t.txt
@@ -357,7 +361,7 @@ fn saving_a_file_that_an_argument_reads_updates_the_finding() {
 }
 
 #[test]
-fn consumers_of_google_and_azure_objects_are_reported() {
+fn destroying_a_google_or_azure_object_that_another_stack_needs_is_reported() {
     for (resource_type, id) in [
         ("google_pubsub_topic", "projects/shop-live/topics/sales"),
         (
@@ -384,11 +388,12 @@ fn consumers_of_google_and_azure_objects_are_reported() {
 }
 
 #[test]
-fn an_edit_in_either_stack_updates_the_finding() {
+fn editing_either_stack_updates_the_finding_about_a_destroyed_topic() {
     let fixture = stacks("aws_sns_topic.t arn=ARN", "", LOOKUP_BY_NAME);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
-    // The edits accumulate. At first, `a` destroys the topic and `b` reads it.
+    // Each step is the file to edit, its new text, and the expected finding. The edits accumulate.
+    // At first, `a` destroys the topic and `b` reads it.
     for (path, text, expected) in [
         ("b/main.tf", "locals {}", ""),
         ("b/main.tf", LOOKUP_BY_NAME, BREAKS_READ),

@@ -31,7 +31,8 @@ fn vpc_state(address: &str, id: &str, tags: &str) -> String {
     format!("{address} arn={ARN_PREFIX}:vpc/{id} .id={id} .cidr_block=10.0.0.0/16 {tags}\n")
 }
 
-/// Returns a resource block for a VPC. The one in the state is called `x`.
+/// Returns a resource block for a VPC. The name `x` edits the VPC that is in the state, and any
+/// other name declares a new one.
 fn vpc(name: &str, body: &str) -> String {
     formatdoc! {r#"
         resource "aws_vpc" "{name}" {{
@@ -42,6 +43,7 @@ fn vpc(name: &str, body: &str) -> String {
 
 const TAGGED_MAIN: &str = r#"tags = { Name = "main" }"#;
 const TAGGED_CORE: &str = r#"tags = { Name = "core" }"#;
+/// The same search as [`TAGGED_MAIN`], written as a `filter` block.
 const FILTER: &str = indoc! {r#"
     filter {
       name = "tag:Name"
@@ -50,14 +52,16 @@ const FILTER: &str = indoc! {r#"
 const NOT_FOUND: &str = "After the next apply, stack `b` can't find this VPC";
 const DESTROYS: &str = "The next apply destroys a VPC that stack `b` reads";
 
-/// Returns stack `a`, which has applied a VPC tagged `Name = "main"` and, by default, `Env =
-/// "prod"`, and stack `b`, which has found it. `owner` is the new configuration of `a`, `search` is
-/// the body of the data source, and `recorded_search` adds filters to its state line.
-fn vpc_stacks(owner: &str, search: &str, recorded_search: &str) -> String {
+/// Returns stack `a`, which has applied a VPC, and stack `b`, whose data source has found it. The
+/// VPC has its own tag `Name = "main"`, and inherits `Env = "prod"` from the provider.
+///
+/// `owner` is the new configuration of `a`, and `search` is the body of the data source.
+/// `applied_filter` is the filter that the state of `b` records for the data source, if any.
+fn vpc_stacks(owner: &str, search: &str, applied_filter: &str) -> String {
     let data_state = vpc_state(
         "data.aws_vpc.x",
         VPC,
-        &format!("tag:Name=main tag:Env=prod {recorded_search}"),
+        &format!("tag:Name=main tag:Env=prod {applied_filter}"),
     );
     let resource_state = vpc_state("aws_vpc.x", VPC, "tag:Name=main all-tag:Env=prod");
     formatdoc! {r#"
@@ -95,7 +99,7 @@ fn lookup_is_reported_if_its_object_is_destroyed_or_retagged() {
         }
     "#};
     // Each case is the three arguments of `vpc_stacks`, and the expected title.
-    for (owner, search, recorded, title) in [
+    for (owner, search, applied_filter, title) in [
         // The VPC is deleted, and no new one has its tag.
         (String::new(), TAGGED_MAIN, "", DESTROYS),
         (String::new(), FILTER, "filter:tag:Name=main", DESTROYS),
@@ -151,7 +155,7 @@ fn lookup_is_reported_if_its_object_is_destroyed_or_retagged() {
             NOT_FOUND,
         ),
     ] {
-        let found = findings(&vpc_stacks(&owner, search, recorded));
+        let found = findings(&vpc_stacks(&owner, search, applied_filter));
         let found = Vec::from_iter(found.iter().map(|it| (it.severity, &*it.text.title)));
         assert_eq!(found, [(Severity::Warning, title)], "{owner} {search}");
     }
@@ -159,6 +163,7 @@ fn lookup_is_reported_if_its_object_is_destroyed_or_retagged() {
 
 #[test]
 fn lookup_that_may_still_find_an_object_is_not_reported() {
+    // Retags the VPC as `core`, but with `entry` as its `ignore_changes`.
     let ignoring = |entry| {
         vpc(
             "x",
@@ -225,7 +230,7 @@ fn lookup_that_may_still_find_an_object_is_not_reported() {
 fn lookup_that_no_longer_depends_on_the_destroyed_vpc_is_not_reported() {
     let other_filter = FILTER.replace("main", "other");
     // Each case is the body of the data source, and the filter that it was last applied with.
-    for (search, recorded) in [
+    for (search, applied_filter) in [
         // The criteria differ from those in the state, so the recorded result no longer applies.
         (r#"tags = { Name = "other" }"#, ""),
         (r#"tags = { Role = "main" }"#, ""),
@@ -243,7 +248,7 @@ fn lookup_that_no_longer_depends_on_the_destroyed_vpc_is_not_reported() {
         ),
     ] {
         assert_eq!(
-            titles(&vpc_stacks("", search, recorded)),
+            titles(&vpc_stacks("", search, applied_filter)),
             [""; 0],
             "{search}"
         );
@@ -275,6 +280,7 @@ fn matching_vpc_in_a_third_stack_satisfies_the_lookup_only_in_the_same_account()
             [""; 0],
             "{other}"
         );
+        // In another account, the VPC in `c` doesn't help.
         let other = other.replace("111122223333", "444455556666");
         assert_eq!(
             titles(&(vpc_stacks("", TAGGED_MAIN, "") + &other)),
@@ -349,6 +355,8 @@ const EMPTIES: &str = "The next apply empties a list that stack `b` reads";
 
 #[test]
 fn subnet_list_lookup_is_reported_once_and_only_if_it_becomes_empty() {
+    // Each case is the two arguments of `subnet_stacks`, and whether the list that `b` reads
+    // becomes empty.
     for (tiers, third, is_emptied) in [
         // No subnet is left in the tier `app`.
         (r#"["web", "web", "db"]"#, "db", true),
@@ -371,7 +379,8 @@ fn subnet_list_lookup_is_reported_once_and_only_if_it_becomes_empty() {
             "{tiers} {third}"
         );
     }
-    // The third subnet doesn't keep the list from becoming empty if it fails the `vpc-id` filter.
+    // If the state puts the third subnet in another VPC, it fails the `vpc-id` filter, so the list
+    // becomes empty after all.
     let in_other_vpc = subnet_stacks(r#"["web", "web", "app"]"#, "app").replace(
         &format!("{} .vpc_id={VPC}", SUBNETS[2]),
         &format!("{} .vpc_id=vpc-0000000000000000f", SUBNETS[2]),
@@ -380,9 +389,10 @@ fn subnet_list_lookup_is_reported_once_and_only_if_it_becomes_empty() {
 }
 
 #[test]
-fn lookup_in_an_uninstalled_module_is_taken_from_the_state() {
+fn tag_lookup_inside_an_uninstalled_module_is_checked_using_the_state() {
     let text = subnet_stacks(r#"["web", "web", "db"]"#, "db");
-    // Cut off the configuration of `b`, and move its data source into a module in the state.
+    // Empty `b/main.tf`, which is the last file, so that each case can append its own content. In
+    // the state of `b`, move the data source into `module.m`.
     let (text, _) = text.split_once(r#"variable "vpc""#).unwrap();
     let text = text.replace("data.aws_subnets", "module.m.data.aws_subnets");
     let found = findings(&format!(
@@ -397,7 +407,7 @@ fn lookup_in_an_uninstalled_module_is_taken_from_the_state() {
 }
 
 #[test]
-fn list_lookup_depends_on_each_object_that_it_found() {
+fn aws_subnets_data_source_depends_on_each_subnet_that_it_found() {
     let snapshot = Fixture::new(&subnet_stacks(r#"["app", "app", "db"]"#, "db")).snapshot();
     let owners = snapshot.dependencies().map(|it| it.owner.row().unwrap());
     let owners = Vec::from_iter(owners);
@@ -425,6 +435,7 @@ fn titles_with_plan(actions: &[&str], after: Value, unknown: Value) -> Vec<Strin
         "prior_state": { "values": { "root_module": { "child_modules": [module] } } },
     });
     let text = vpc_stacks(r#"module "m" { source = "acme/vpc/aws" }"#, TAGGED_MAIN, "");
+    // In the state of `a`, move the VPC into `module.m`.
     let text = text.replace("\naws_vpc.x", "\nmodule.m.aws_vpc.x");
     let snapshot = Fixture::new(&text).snapshot_with_plan("a", &plan);
     let findings = checks::run(&snapshot, &Default::default());
@@ -436,6 +447,7 @@ fn tags_in_a_saved_plan_decide_whether_the_lookup_breaks() {
     let tagged = |name| json!({ "tags": { "Name": name }, "tags_all": { "Name": name } });
     let (update, replace) = (&["update"][..], &["delete", "create"][..]);
     let new_id = json!({ "id": true, "arn": true });
+    // Each case is the three arguments of `titles_with_plan`, and the expected titles.
     for (actions, after, unknown, expected) in [
         // The tag is changed or removed.
         (update, tagged("core"), json!({}), &[NOT_FOUND][..]),
@@ -468,14 +480,15 @@ fn tags_in_a_saved_plan_decide_whether_the_lookup_breaks() {
 }
 
 #[test]
-fn finding_is_updated_when_the_tag_its_source_file_or_the_state_changes() {
+fn finding_about_a_retagged_vpc_is_updated_when_the_configuration_or_the_state_changes() {
     let from_file = vpc("x", r#"tags = { Name = file("name.txt") }"#);
     let fixture = Fixture::new(&vpc_stacks(&vpc("x", TAGGED_MAIN), TAGGED_MAIN, ""));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let settings = Default::default();
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &settings);
     let state = fs::read_to_string(fixture.path("b/terraform.tfstate")).unwrap();
-    // The edits accumulate.
+    // Each step is the file to write, its text, and whether `b` is then told that it can't find the
+    // VPC. The edits accumulate.
     for (file, text, is_reported) in [
         ("a/main.tf", &*vpc("x", TAGGED_CORE), true),
         // Nothing reads this file until the next step.

@@ -23,7 +23,7 @@ fn stack(name: &str, other: &str, rest: &str) -> String {
 }
 
 #[test]
-fn each_finding_of_a_cycle_names_the_unused_block() {
+fn help_for_a_cycle_suggests_deleting_a_remote_state_block_only_if_nothing_uses_it() {
     let stack_a = stack(
         "a",
         "b",

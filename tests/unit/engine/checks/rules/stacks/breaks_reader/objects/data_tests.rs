@@ -33,11 +33,14 @@ const MODULE: &str = indoc! {r#"
     }
 "#};
 
-/// Returns the severity, title and fix titles of each finding. `object` is the resource type and
-/// ARN, `owner` is the configuration of stack `a`, `instance` is the object's address in the state
-/// of `a`, and `consumer` holds the files of the consuming stack.
+/// Returns the severity, title and fix titles of each finding. The arguments are:
+///
+/// - `type_and_arn`: the object's resource type and ARN, which replace `TYPE` and `ARN`
+/// - `owner`: the new configuration of stack `a`
+/// - `instance`: the object's address in the state of `a`
+/// - `consumer`: the files of stack `b`
 fn findings(
-    object: (&str, &str),
+    type_and_arn: (&str, &str),
     owner: &str,
     instance: &str,
     consumer: &str,
@@ -49,7 +52,9 @@ fn findings(
         #- a/terraform.tfstate
         {instance} arn=ARN
     "};
-    let text = text.replace("TYPE", object.0).replace("ARN", object.1);
+    let text = text
+        .replace("TYPE", type_and_arn.0)
+        .replace("ARN", type_and_arn.1);
     let snapshot = Fixture::new(&text).snapshot();
     let findings = run_without_data_loss(&snapshot, &Default::default()).into_iter();
     let findings = findings.map(|finding| {
@@ -139,7 +144,8 @@ fn recreating_an_object_without_data_or_consumers_is_not_reported() {
 }
 
 #[test]
-fn moved_block_resolves_the_warning() {
+fn moved_block_resolves_the_warning_about_a_recreated_table() {
+    // The resource is renamed from `old` to `new`.
     let (owner, instance, _) = RECREATING_EDITS[0];
     let owner = formatdoc! {"
         {owner}

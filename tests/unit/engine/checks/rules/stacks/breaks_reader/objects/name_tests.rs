@@ -1,5 +1,7 @@
-//! Tests for `breaks-reader` when stack `a` destroys an object that stack `b` refers to by a unique
-//! name, such as a hostname or email address, or that `b` loses even if it's recreated.
+//! Tests for `breaks-reader` when stack `a` destroys an object that stack `b` refers to by
+//! something other than its ARN or ID, such as a hostname, an email address, or the name of a
+//! version or alias. Also tests which consumers break even if `a` recreates the object under the
+//! same name.
 //!
 //! A state has one line per resource: its address, then `arn=…`, `.NAME=…` for an attribute,
 //! `.NAME[]=…` for a list or `.BLOCK.NAME=…` for a nested one. Stack `a` destroys whatever is in
@@ -9,6 +11,7 @@ use gantrycd_checks::Finding;
 use gantrycd_support::fixture::{Fixture, run_without_data_loss};
 use indoc::{formatdoc, indoc};
 
+/// A fixture treats the stacks under this path as part of another repository.
 const OTHER_REPOSITORY: &str = "github.com/acme/payments/";
 const EMAIL: &str = "api@shop-4821.iam.gserviceaccount.com";
 /// The ID of an Azure principal.
@@ -34,7 +37,7 @@ const PROVIDERS: &str = indoc! {r#"
 "#};
 
 /// Returns the findings for the stacks `a` and `b`, each given as its state and its configuration.
-/// The path of `b` starts with `prefix`, which can place it in another repository.
+/// `prefix` is `""`, or [`OTHER_REPOSITORY`] to place `b` in another repository.
 fn findings_for(
     prefix: &str,
     (a_state, a): (&str, &str),
@@ -54,13 +57,15 @@ fn findings_for(
 }
 
 /// Returns the verb in the finding's title, such as "destroys" in "The next apply destroys …", or
-/// "" if there is no finding. Asserts that it's the same when the consumer is in another
-/// repository. `owner` is the state and configuration of stack `a`, and `consumer` is the resource
-/// in the state of `b`.
+/// "" if there is no finding. Also asserts that the verb is the same when `b` is in another
+/// repository.
+///
+/// `owner` is the state and configuration of stack `a`, and `consumer` is the only line in the
+/// state of `b`.
 #[track_caller]
 fn reported_verb(owner: (&str, &str), consumer: &str) -> String {
-    // Declare the consumer with an unknown value for each attribute in its state line, so that only
-    // the state shows what it uses.
+    // Build a block from the state line, with unknown values so that only the state shows what it
+    // uses. For example, `aws_x.f .role=…` becomes `resource "aws_x" "f" { role = var.unknown }`.
     let (resource_type, rest) = consumer.split_once('.').unwrap();
     let (label, values) = rest.split_once(' ').unwrap();
     let names = values.split(' ').filter_map(|it| it.strip_prefix('.'));
@@ -91,9 +96,10 @@ fn service_account() -> String {
 }
 
 #[test]
-fn destroying_an_object_referenced_by_a_unique_name_is_reported() {
+fn destroying_an_object_referenced_by_hostname_url_email_or_principal_id_is_reported() {
     let repository = "aws_ecr_repository.old arn=arn:aws:ecr:eu-west-1:111122223333:repository/api \
         .repository_url=111122223333.dkr.ecr.eu-west-1.amazonaws.com/api";
+    // Returns the state line of an ECS task that runs `image` from the same registry.
     let task = |image| {
         format!(
             r#"aws_ecs_task_definition.t .container_definitions=[{{"image":"111122223333.dkr.ecr.eu-west-1.amazonaws.com/{image}"}}]"#
@@ -154,13 +160,15 @@ fn destroying_an_object_referenced_by_a_unique_name_is_reported() {
 }
 
 #[test]
-fn configured_hostname_takes_precedence_over_the_one_in_the_state() {
+fn consumer_of_a_destroyed_load_balancer_is_judged_by_its_configured_hostname_not_its_state() {
     let record = |name| {
         formatdoc! {r#"
             resource "aws_route53_record" "www" {{
               alias {{ name = "{name}" }}
             }}"#}
     };
+    // Returns the finding codes when `a` destroys the load balancer. The record in `b` is `state`
+    // in the state, and its configuration points to `name`.
     let codes = |state, name| {
         let findings = findings_for("", (BALANCER, ""), (state, &record(name)));
         String::from_iter(findings.iter().map(|it| it.code))
@@ -182,12 +190,13 @@ fn configured_hostname_takes_precedence_over_the_one_in_the_state() {
 /// interface prevents its subnet from being deleted. Consumers that only store the name are
 /// unaffected.
 #[test]
-fn recreating_an_object_breaks_only_consumers_tied_to_the_original() {
+fn recreating_an_object_breaks_grants_and_attachments_but_not_references_to_its_name() {
     // Each owner is the old object in the state of `a`, and the block that recreates it.
     let role = (
         "aws_iam_role.old arn=arn:aws:iam::111122223333:role/ci",
         r#"resource "aws_iam_role" "new" { name = "ci" }"#,
     );
+    // Returns the state line of a policy with the given statement, where `ROLE` is the ARN of `ci`.
     let policy = |statement: &str| {
         let statement = statement.replace("ROLE", "arn:aws:iam::111122223333:role/ci");
         format!(r#"aws_x.p .policy={{"Statement":[{{"Effect":"Allow",{statement}}}]}}"#)
@@ -222,6 +231,8 @@ fn recreating_an_object_breaks_only_consumers_tied_to_the_original() {
     );
     let [same_app, other_app] = ["web", "shop"]
         .map(|name| format!(r#"resource "azurerm_linux_web_app" "new" {{ name = "{name}" }}"#));
+    // Each case is an owner, a resource in the state of `b`, and the verb in the title of the
+    // finding, or "" for none.
     for (owner, consumer, expected) in [
         // An app's hostname follows from its name, so it only disappears if the name changes.
         (
@@ -241,8 +252,8 @@ fn recreating_an_object_breaks_only_consumers_tied_to_the_original() {
             "replaces",
         ),
         (account, &format!("google_x.s .env.value={EMAIL}"), ""),
-        // AWS resolves a policy's principal to the role's internal ID. The next two only store its
-        // ARN.
+        // AWS resolves a policy's principal to the role's internal ID, which changes. A condition
+        // or a plain attribute only stores the ARN, which stays the same.
         (role, &*policy(r#""Principal":{"AWS":"ROLE"}"#), "replaces"),
         (
             role,
@@ -290,6 +301,8 @@ fn recreating_an_object_breaks_only_consumers_tied_to_the_original() {
 
 #[test]
 fn help_for_a_recreated_service_account_only_suggests_a_moved_block() {
+    // `b` looks up the service account and grants it a role. `a` renames its resource from `old` to
+    // `new`, which recreates the account.
     let reader = indoc! {r#"
         data "google_service_account" "api" { account_id = "api" }
         resource "google_project_iam_member" "m" { member = data.google_service_account.api.member }"#};
@@ -313,7 +326,9 @@ fn help_for_a_recreated_service_account_only_suggests_a_moved_block() {
 }
 
 #[test]
-fn grant_switched_away_from_a_replaced_service_account_needs_an_apply_order() {
+fn apply_order_is_reported_if_an_iam_grant_switches_away_from_a_replaced_service_account() {
+    // `a` changes the account's ID from `api` to `next`, which replaces it. Each case is the new
+    // member of the grant in `b`, and the start of the finding's title.
     let grant = format!("google_project_iam_member.m .member=serviceAccount:{EMAIL}");
     let owner = r#"resource "google_service_account" "old" { account_id = "next" }"#;
     for (member, expected) in [
@@ -407,7 +422,7 @@ fn data_source_is_reported_if_the_version_or_alias_it_reads_is_destroyed() {
 }
 
 #[test]
-fn instance_profile_is_matched_by_name_within_its_account() {
+fn destroying_an_instance_profile_breaks_instances_that_name_it_in_the_same_account() {
     let profile =
         "aws_iam_instance_profile.old arn=arn:aws:iam::111122223333:instance-profile/web .name=web";
     let instance = |account| {
@@ -421,9 +436,11 @@ fn instance_profile_is_matched_by_name_within_its_account() {
         reported_verb((profile, ""), &instance("111122223333")),
         "destroys"
     );
+    // A new profile with the same name takes its place.
     assert_eq!(
         reported_verb((profile, successor), &instance("111122223333")),
         ""
     );
+    // An instance in another account means a different profile by that name.
     assert_eq!(reported_verb((profile, ""), &instance("444455556666")), "");
 }

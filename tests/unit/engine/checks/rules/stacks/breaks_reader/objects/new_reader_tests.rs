@@ -50,7 +50,9 @@ fn outcome(state: &str, blocks: &str) -> String {
 }
 
 #[test]
-fn unapplied_data_source_is_reported_if_its_name_and_account_match() {
+fn new_data_source_that_looks_up_a_destroyed_object_by_name_is_reported() {
+    // Each case is the start of a new block in `b`, and the argument and value with which it looks
+    // up one of the objects in `a`.
     for (header, argument, name) in [
         (r#"data "aws_kinesis_stream""#, "name", "jobs"),
         (r#"data "aws_s3_bucket""#, "bucket", "logs"),
@@ -73,6 +75,7 @@ fn unapplied_data_source_is_reported_if_its_name_and_account_match() {
             "arn:aws:ssm:eu-west-1:111122223333:parameter/db",
         ),
     ] {
+        // Each variation appends `suffix` to the value, and adds `meta_argument` to the block.
         for (suffix, meta_argument, expected) in [
             ("", "", BREAKS),
             ("", "count = 1", BREAKS),
@@ -91,8 +94,8 @@ fn unapplied_data_source_is_reported_if_its_name_and_account_match() {
 }
 
 #[test]
-fn data_source_in_another_account_or_region_is_not_reported() {
-    // The state shows that `b` is in another account.
+fn new_data_source_in_another_account_or_region_than_the_destroyed_object_is_not_reported() {
+    // The state shows that `b` is in another account, `444422223333`.
     assert_eq!(
         outcome(&ACCOUNT_EVIDENCE.replace("1111", "4444"), STREAM_LOOKUP),
         ""
@@ -114,7 +117,7 @@ fn data_source_in_another_account_or_region_is_not_reported() {
 }
 
 #[test]
-fn edited_data_source_is_assumed_to_stay_in_its_previous_account() {
+fn data_source_switched_to_a_destroyed_stream_is_reported_only_if_it_was_in_the_same_account() {
     for (account, expected) in [("111122223333", BREAKS), ("444455556666", "")] {
         // The data source used to read a stream called `other` in this account.
         let instance = format!(
@@ -125,7 +128,7 @@ fn edited_data_source_is_assumed_to_stay_in_its_previous_account() {
 }
 
 #[test]
-fn renaming_a_data_block_does_not_change_the_finding() {
+fn lookup_of_a_destroyed_zone_is_still_reported_after_its_data_block_is_renamed() {
     let instance =
         "data.aws_route53_zone.old arn=arn:aws:route53:::hostedzone/Z1 .name=shop.example";
     for (name, expected) in [
@@ -134,6 +137,7 @@ fn renaming_a_data_block_does_not_change_the_finding() {
         ("var.unset", "warning breaks-reader"),
         (r#""blog.example""#, ""),
     ] {
+        // The state calls the data block `old`, and the result must be the same if it is now `new`.
         for label in ["old", "new"] {
             let block = format!(r#"data "aws_route53_zone" "{label}" {{ name = {name} }}"#);
             assert_eq!(outcome(instance, &block), expected, "{block}");
@@ -148,6 +152,7 @@ fn new_bucket_notification_is_reported_if_its_bucket_is_destroyed() {
         outcome(ACCOUNT_EVIDENCE, notification),
         "warning destroys-parent"
     );
+    // A notification for the bucket `other` is unaffected.
     assert_eq!(
         outcome(ACCOUNT_EVIDENCE, &notification.replace("logs", "other")),
         ""
@@ -167,7 +172,7 @@ fn new_bucket_notification_is_reported_if_its_bucket_is_destroyed() {
 }
 
 #[test]
-fn related_location_follows_the_data_source_as_it_is_edited() {
+fn related_location_of_a_finding_moves_with_the_consumers_data_block() {
     let fixture = stacks(ACCOUNT_EVIDENCE, "");
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let mut findings = CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());

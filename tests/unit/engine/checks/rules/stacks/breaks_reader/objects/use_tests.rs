@@ -2,7 +2,8 @@
 //! the object's ID appears in one of its resources. An expected outcome of `""` means no finding.
 //!
 //! A state has one line per resource: its address, then attributes written as `arn=…`, `.NAME=…`
-//! or, for a list, `.NAME[]=…`. `#- path` starts a file, and [`expand`] lists the abbreviations.
+//! or, for a list, `.NAME[]=…`. In the fixtures, `#- path` starts a file, `'` stands for `"`, `EC2`
+//! for the start of an EC2 ARN, and `OLD` and `NEW` for the digits of two different IDs.
 
 mod edited_users;
 
@@ -26,8 +27,7 @@ const NOTE: &str = "information: The next apply destroys a subnet that stack `b`
 /// The [`outcome`] when `b` stops using the object, so that it only needs to be applied first.
 const APPLY_B_FIRST: &str = "b first";
 
-/// Expands the abbreviations in a fixture: `'` is a double quote, `EC2` is the start of an ARN, and
-/// `OLD` and `NEW` are the digits of two different IDs.
+/// Expands the abbreviations that are listed at the top of this file.
 fn expand(text: &str) -> String {
     text.replace('\'', "\"")
         .replace("EC2", "arn:aws:ec2:eu-west-1:111122223333")
@@ -59,13 +59,14 @@ fn titles<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> String {
     titles.collect()
 }
 
-/// Returns the [`titles`], followed by [`APPLY_B_FIRST`] if the right apply order resolves a
-/// conflict.
+/// Returns the [`titles`] of the findings, followed by [`APPLY_B_FIRST`] if `b` stops using the
+/// destroyed object in its own next apply.
 fn outcome(fixture: &Fixture) -> String {
     let snapshot = fixture.snapshot();
     let conflicts = shared_keys(&snapshot.claims);
     let mut conflicts = conflicts.flat_map(|key| find_conflicts(&snapshot, &key));
-    // A conflict over an object is "resolved" if the consumer's own next apply ends it.
+    // Look for a conflict that is about an object, rather than a shared state file, and that the
+    // next applies resolve without any loss.
     let needs_apply_order =
         conflicts.any(|it| it.subject != ConflictSubject::State && it.is_resolved());
     titles(&checks::run(&snapshot, &Default::default()))
@@ -85,7 +86,8 @@ fn server(body: &str) -> String {
 }
 
 #[test]
-fn id_in_the_state_is_reported_until_the_configuration_stops_using_it() {
+fn destroying_a_subnet_is_reported_until_the_consumers_configuration_stops_using_its_id() {
+    // Declares `var.subnet`, with the subnet `id` as its default.
     let default = |id| format!("variable 'subnet' {{ default = 'subnet-{id}' }}\n");
     for (b, expected) in [
         // The argument still is, or may be, the ID in the state.
@@ -162,8 +164,10 @@ fn log_group_that_stops_using_a_destroyed_key_only_needs_to_be_applied_first() {
 }
 
 #[test]
-fn message_names_the_unknown_argument_without_revealing_the_id() {
+fn message_names_the_consumers_unknown_argument_without_revealing_the_destroyed_subnets_id() {
     let remote = "module 'app' { source = 'org/app/aws' }";
+    // Each case is the server's line in the state of `b`, the configuration of `b`, and part of the
+    // expected message.
     for (instance, b, expected) in [
         (
             SERVER.into(),
@@ -191,9 +195,11 @@ fn message_names_the_unknown_argument_without_revealing_the_id() {
 }
 
 #[test]
-fn consumer_of_a_redirected_data_source_only_needs_to_be_applied_first() {
+fn stack_whose_data_source_switches_away_from_a_destroyed_topic_only_needs_to_be_applied_first() {
     let arn = "arn:aws:sns:eu-west-1:111122223333:sales";
     let topic = format!("aws_sns_topic.t arn={arn}");
+    // `a` destroys the topic `sales`, which an alarm in `b` gets from a data source. Each case is
+    // the name that the data source now looks up, and the outcome.
     let state = format!("data.{topic}\naws_cloudwatch_metric_alarm.a .alarm_actions[]={arn}");
     for (name, expected) in [
         (
@@ -210,7 +216,7 @@ fn consumer_of_a_redirected_data_source_only_needs_to_be_applied_first() {
 }
 
 #[test]
-fn consumer_is_reported_only_if_the_arn_may_no_longer_exist() {
+fn consumer_of_a_role_is_reported_only_if_the_roles_arn_may_no_longer_exist() {
     let arn = "arn:aws:iam::111122223333:role/run";
     let role = format!("aws_iam_role.r arn={arn}");
     let task = format!("aws_ecs_task_definition.t .execution_role_arn={arn}");
@@ -266,8 +272,9 @@ fn recreating_a_policy_is_reported_if_a_consumer_blocks_its_deletion() {
     let kept = "resource 'aws_iam_policy' 'p' { name = 'limit' }";
     let recreated = "resource 'aws_iam_policy' 'new' { name = 'limit' }";
     let uses = "warning: The next apply destroys a policy that stack `b` uses";
-    // A policy can't be deleted while it's a permissions boundary, whereas a parameter only stores
-    // its ARN.
+    // Each case is the configuration of `a`, the type of the consumer, the attribute that holds the
+    // policy's ARN, and the outcome. A policy can't be deleted while it's a permissions boundary,
+    // whereas a parameter only stores its ARN, which stays the same if the policy is recreated.
     for (a, consumer, attribute, expected) in [
         (kept, "aws_iam_role", "permissions_boundary", ""),
         (recreated, "aws_iam_role", "permissions_boundary", uses),
@@ -282,7 +289,7 @@ fn recreating_a_policy_is_reported_if_a_consumer_blocks_its_deletion() {
 }
 
 #[test]
-fn object_without_an_arn_is_matched_by_its_id() {
+fn destroying_a_nat_gateway_without_an_arn_is_reported_if_a_route_uses_its_id() {
     let route = "aws_route.r untaggable .nat_gateway_id=nat-OLD";
     let b = "resource 'aws_route' 'r' { nat_gateway_id = 'nat-OLD' }";
     let found = outcome(&stacks(("aws_nat_gateway.n .id=nat-OLD", ""), (route, b)));
@@ -298,10 +305,11 @@ fn object_without_an_arn_is_matched_by_its_id() {
 }
 
 #[test]
-fn access_to_a_destroyed_bucket_is_a_warning_and_a_destroyed_ami_is_a_note() {
+fn destroying_a_bucket_in_use_is_a_warning_but_destroying_an_ami_in_use_is_only_a_note() {
     let bucket = "aws_s3_bucket.b arn=arn:aws:s3:::logs";
     let b = "resource 'aws_iam_role_policy' 'p' { policy = var.policy }";
     let warning = "warning: The next apply destroys a bucket that stack `b` uses";
+    // A policy that denies access keeps working without the bucket.
     for (effect, expected) in [("Allow", warning), ("Deny", "")] {
         let policy = format!(
             "aws_iam_role_policy.p untaggable \
@@ -318,20 +326,21 @@ fn access_to_a_destroyed_bucket_is_a_warning_and_a_destroyed_ami_is_a_note() {
     let found = findings(&stacks((image, ""), consumer));
     assert!(titles(&found).starts_with("information"), "{found:?}");
     assert_eq!(found[0].harm(), None);
-    // If `b` deletes the server, not even an apply order is needed.
+    // If `b` deletes the server, which then remains only in its state, not even an apply order is
+    // needed.
     assert_eq!(outcome(&stacks((image, ""), (consumer.0, ""))), "");
 }
 
 #[test]
-fn only_grants_access_note_is_omitted_if_another_resource_uses_the_topic() {
+fn finding_says_that_a_consumer_only_grants_access_unless_it_also_uses_the_destroyed_topic() {
     let arn = "arn:aws:sns:eu-west-1:111122223333:logs";
     let topic = format!("aws_sns_topic.t arn={arn}");
     let policy = format!("aws_iam_role_policy.p .policy={{'Effect':'Allow','Resource':'{arn}'}}");
     let b = indoc! {"
         resource 'aws_iam_role_policy' 'p' { policy = var.policy }
         resource 'aws_flow_log' 'f' { log_destination = var.bucket }"};
-    // The policy always grants access to the topic. In the second case, a flow log also writes to
-    // it.
+    // The policy always grants access to the topic. Each case is the destination of the flow log,
+    // and whether the finding notes that `b` "only grants access".
     for (log, has_note) in [("none", true), (arn, false)] {
         let state = format!("{policy}\naws_flow_log.f .log_destination={log}");
         let notes = findings(&stacks((&topic, ""), (&state, b)))[0]
@@ -345,7 +354,7 @@ fn only_grants_access_note_is_omitted_if_another_resource_uses_the_topic() {
 
 /// The provider fills in `managed_policy_arns` with all attached policies, whoever attached them.
 #[test]
-fn computed_attribute_is_a_use_only_if_the_configuration_sets_it() {
+fn role_depends_on_a_policy_in_managed_policy_arns_only_if_its_configuration_sets_that_argument() {
     let arn = "arn:aws:iam::111122223333:policy/read";
     let policy = format!("aws_iam_policy.p arn={arn}");
     let role = format!("aws_iam_role.r .managed_policy_arns[]={arn}");
@@ -368,9 +377,10 @@ fn computed_attribute_is_a_use_only_if_the_configuration_sets_it() {
 }
 
 /// A *realm* is a tag that distinguishes objects with the same ID, for example in separate
-/// emulators. In a state line, `realm=` sets it.
+/// emulators. In a state line, `realm=` sets it. Each case is the state of `a`, the state of `b`,
+/// and the expected finding.
 #[test]
-fn ids_match_only_within_a_realm_and_short_ids_only_within_a_region() {
+fn subnet_id_in_another_stack_is_matched_only_if_it_must_refer_to_the_same_subnet() {
     let in_other_region = SERVER.replace("EC2", "arn:aws:ec2:us-east-1:111122223333");
     let with_short_id = |instance: &str| instance.replace("OLD", "0123abcd");
     let emulated = |instance: &str| instance.replace("EC2", "arn:aws:ec2:eu-west-1:000000000000");
@@ -404,7 +414,7 @@ fn ids_match_only_within_a_realm_and_short_ids_only_within_a_region() {
 }
 
 #[test]
-fn id_in_the_configuration_is_reported_even_if_the_consumer_has_no_state() {
+fn hardcoded_id_of_a_destroyed_subnet_is_reported_even_if_the_consumer_has_no_state() {
     let owner = formatdoc! {"
         #- a/terraform.tfstate
         {SUBNET}
@@ -449,18 +459,18 @@ fn id_in_the_configuration_is_reported_even_if_the_consumer_has_no_state() {
         assert_eq!(outcome(&fixture), expected, "{b}");
     }
     // If the state of `b` is empty, the finding is only a note.
-    let destroyed = stacks(
+    let with_empty_state = stacks(
         (SUBNET, ""),
         (
             "{'version': 4, 'resources': []}",
             &server("subnet_id = 'subnet-OLD'"),
         ),
     );
-    assert_eq!(outcome(&destroyed), NOTE);
+    assert_eq!(outcome(&with_empty_state), NOTE);
 }
 
 #[test]
-fn consumer_whose_directory_was_deleted_is_only_a_note() {
+fn breaking_a_consumer_whose_directory_was_deleted_is_only_a_note() {
     // Only the cached state of `b` remains, which stores hashes of the IDs that it refers to.
     let mut hashes = Vec::new();
     find_ids(&expand("subnet-OLD"), &mut |id, _| hashes.push(id));
@@ -482,8 +492,9 @@ fn consumer_whose_directory_was_deleted_is_only_a_note() {
 }
 
 #[test]
-fn subscription_is_matched_to_its_topic_by_a_sensitive_arn() {
+fn replacing_a_topic_is_reported_even_if_the_subscriptions_topic_arn_is_sensitive() {
     let arn = "arn:aws:sns:eu-west-1:111122223333:sales";
+    // The state of `b` has one subscription, whose `topic_arn` is marked as sensitive.
     let state = format!(
         "{{'version': 4, 'resources': [{{'mode': 'managed', 'type': 'aws_sns_topic_subscription', \
          'name': 's', 'provider': 'provider[\\'registry.terraform.io/hashicorp/aws\\']', \
@@ -504,7 +515,7 @@ fn subscription_is_matched_to_its_topic_by_a_sensitive_arn() {
 }
 
 #[test]
-fn destroyed_parent_is_not_also_reported_as_breaks_reader() {
+fn destroying_a_vpc_with_another_stacks_security_group_is_reported_only_as_destroys_parent() {
     let vpc = "aws_vpc.v arn=EC2:vpc/vpc-OLD .id=vpc-OLD";
     let group = "aws_security_group.g arn=EC2:security-group/sg-NEW .name=web .vpc_id=vpc-OLD";
     let b = indoc! {"
@@ -520,17 +531,19 @@ fn destroyed_parent_is_not_also_reported_as_breaks_reader() {
 }
 
 #[test]
-fn one_finding_lists_consumers_by_data_source_and_by_id() {
+fn one_finding_lists_both_a_stack_that_looks_up_a_topic_and_one_that_uses_its_arn() {
     let arn = "arn:aws:sns:eu-west-1:111122223333:sales";
     let topic = format!("aws_sns_topic.t arn={arn}");
-    let c = formatdoc! {"
+    // The configuration of `b`, whose alarm uses the topic, followed by the files of stack `c`,
+    // which looks it up.
+    let b_and_c = formatdoc! {"
         resource 'aws_cloudwatch_metric_alarm' 'a' {{ alarm_actions = var.topics }}
         #- c/terraform.tfstate
         data.{topic}
         #- c/main.tf
         data 'aws_sns_topic' 't' {{ name = 'sales' }}"};
     let alarm = format!("aws_cloudwatch_metric_alarm.a .alarm_actions[]={arn}");
-    let found = findings(&stacks((&topic, ""), (&alarm, &c)));
+    let found = findings(&stacks((&topic, ""), (&alarm, &b_and_c)));
     assert_eq!(
         titles(&found),
         "error: The next apply destroys a topic that stacks `c` and `b` need"
@@ -541,7 +554,7 @@ fn one_finding_lists_consumers_by_data_source_and_by_id() {
 
 /// A *link* records that a resource in one stack refers to an object in another.
 #[test]
-fn same_link_is_found_from_the_owner_and_from_the_consumer() {
+fn dependency_on_a_subnet_is_found_starting_from_either_the_subnet_or_its_consumer() {
     let kept = (SUBNET, "resource 'aws_subnet' 's' {}");
     let snapshot = stacks(kept, (SERVER, &server("subnet_id = var.x"))).snapshot();
     // The first resource in each state: the subnet and the server.
@@ -549,6 +562,8 @@ fn same_link_is_found_from_the_owner_and_from_the_consumer() {
         stack: snapshot.stack_id(name).unwrap(),
         row: 0.into(),
     });
+    // `claims` indexes the resources of all stacks, and `configured` holds the IDs that appear in
+    // their configurations.
     let (claims, configured) = (
         &snapshot.claims,
         gantrycd_analysis::configured_uses(&snapshot),
@@ -565,7 +580,7 @@ fn same_link_is_found_from_the_owner_and_from_the_consumer() {
 }
 
 #[test]
-fn an_edit_in_either_stack_updates_the_finding() {
+fn editing_either_stack_updates_the_finding_about_a_destroyed_subnet() {
     // The subnet is recorded with and without its ARN.
     for (owner, block) in [
         (SUBNET, "resource 'aws_subnet' 's' {}"),
@@ -579,7 +594,8 @@ fn an_edit_in_either_stack_updates_the_finding() {
         let mut findings =
             CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
         let new = "resource 'aws_spot_instance_request' 'new' { subnet_id = 'subnet-OLD' }";
-        // The edits accumulate, starting with the deletion of the subnet's block.
+        // Each step is the file to edit, its new text, and the expected finding. The edits
+        // accumulate, starting with the deletion of the subnet's block.
         for (path, text, expected) in [
             ("a/main.tf", "locals {}", USES),
             ("b/main.tf", &server("subnet_id = 'subnet-NEW'"), ""),

@@ -1,7 +1,7 @@
-//! Tests that an edited resource in stack `b` is still considered to use an object that stack `a`
-//! destroys, unless the edit provably points it at a different one. If it does, the only finding is
-//! `apply-order`, since `b` must be applied first. Otherwise it's `breaks-reader` or
-//! `destroys-parent`.
+//! Stack `a` destroys an object that a resource in stack `b` used in its last apply, and that
+//! resource has since been edited. If the edit certainly points it at another object, `b` only has
+//! to be applied first (`apply-order`). Otherwise it is assumed to still need the object
+//! (`breaks-reader` or `destroys-parent`).
 //!
 //! `stacks` takes the state and configuration of `a`, then those of `b`. A state has one line per
 //! resource: its address, then `arn=…`, `.NAME=…` or, for a list, `.NAME[]=…`.
@@ -56,7 +56,7 @@ fn codes(findings: &[Finding]) -> Vec<&str> {
 }
 
 #[test]
-fn edited_alarm_is_reported_as_broken_unless_it_certainly_uses_another_topic() {
+fn destroying_a_topic_breaks_an_edited_alarm_unless_it_certainly_uses_another_topic() {
     for (actions, expected) in [
         // Even where the ARN isn't known yet, these clearly refer to other topics.
         ("[data.aws_sns_topic.applied.arn]", "apply-order"),
@@ -85,7 +85,7 @@ fn edited_alarm_is_reported_as_broken_unless_it_certainly_uses_another_topic() {
 }
 
 #[test]
-fn alarm_with_unknown_planned_actions_is_broken_unless_they_name_a_new_topic() {
+fn alarm_whose_actions_are_unknown_in_a_saved_plan_is_judged_by_its_configuration() {
     // The plan for `b` creates the topic `own`, and sets the alarm's actions to an unknown value.
     let before = json!({ "alarm_actions": [format!("{ARN_PREFIX}:sales")] });
     // Builds a resource for the plan's JSON, with `content` under `key`.
@@ -103,6 +103,7 @@ fn alarm_with_unknown_planned_actions_is_broken_unless_they_name_a_new_topic() {
         "prior_state": { "values": { "root_module": { "resources": [alarm("values", before)] } } },
         "resource_changes": [alarm("change", update), entry("aws_sns_topic", "own", "change", create)],
     });
+    // The plan doesn't show the new actions, so the expression in the configuration decides.
     for (actions, expected) in [
         ("[aws_sns_topic.own.arn]", "apply-order"),
         ("[terraform_data.copy.output]", "breaks-reader"),
@@ -118,7 +119,7 @@ fn alarm_with_unknown_planned_actions_is_broken_unless_they_name_a_new_topic() {
 }
 
 #[test]
-fn subscription_pointed_at_another_topic_only_needs_an_apply_order() {
+fn subscription_that_switches_away_from_a_destroyed_topic_only_needs_to_be_applied_first() {
     for (topic, expected) in [
         ("data.aws_sns_topic.applied.arn", "apply-order"),
         ("data.aws_sns_topic.new.arn", "apply-order"),
@@ -135,7 +136,7 @@ fn subscription_pointed_at_another_topic_only_needs_an_apply_order() {
 }
 
 #[test]
-fn short_subnetwork_name_still_refers_to_the_self_link_in_the_state() {
+fn destroyed_google_subnetwork_is_recognized_when_the_consumer_uses_its_short_name() {
     let id = "projects/shop-prod/regions/europe-west1/subnetworks/apps";
     let owner = format!("google_compute_subnetwork.s .id={id}");
     // Each consumer is a resource type, and the attribute that holds the subnetwork's URL in its
