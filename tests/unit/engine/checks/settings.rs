@@ -39,7 +39,7 @@ const WARNING: &str = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ warning duplicate-identity";
 const HINT: &str = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ hint duplicate-identity";
 
 #[test]
-fn half_typed_check_name_does_not_change_the_effective_settings() {
+fn misspelled_check_name_in_gantrycd_hcl_does_not_count_as_a_settings_change() {
     let read = |checks: &str| {
         let fixture = Fixture::new(&formatdoc! {"
             #- gantrycd.hcl
@@ -49,6 +49,7 @@ fn half_typed_check_name_does_not_change_the_effective_settings() {
         "});
         fixture.snapshot().settings().clone()
     };
+    // Whether a `checks` block with this content configures every check as an empty block does.
     let is_same = |checks| read("").has_same_checks(&read(checks), CHECK_CODES);
     assert!(is_same(r#"bare-nul = "off""#));
     assert!(!is_same(r#"bare-null = "off""#));
@@ -167,7 +168,7 @@ fn editor_settings_override_the_file_key_by_key() {
 }
 
 #[test]
-fn configured_severity_cannot_raise_a_finding_that_the_next_apply_resolves() {
+fn duplicate_that_the_next_apply_resolves_stays_a_note_even_if_configured_as_an_error() {
     // `configured` is the severity in the settings, and `shown` is the one expected.
     let text = |configured: &str, shown: &str| {
         let mark = format!(
@@ -178,7 +179,8 @@ fn configured_severity_cannot_raise_a_finding_that_the_next_apply_resolves() {
             checks {{
               duplicate-identity = "{configured}"
             }}"#};
-        // Giving the first bucket its own ID resolves the duplicate once that edit is applied.
+        // Replaces the empty body of the bucket in `live/a` with a tag that gives it its own ID,
+        // which resolves the duplicate once it is applied.
         let tags = r#"{ tags = { "gantrycd:resource-identity" = "other" } }"#;
         duplicate(&settings, [&mark, &mark]).replacen("{}", tags, 1)
     };

@@ -6,7 +6,7 @@ use gantrycd_checks::steps::Recipe;
 use gantrycd_checks::{ALL, Check, Medium, list_page_names, standalone_page};
 
 #[test]
-fn check_description_contains_only_the_summary_and_the_rationale() {
+fn description_of_a_check_is_its_summary_and_the_why_it_matters_section_of_its_page() {
     let check = Check::by_code("bare-null").unwrap();
     let paragraphs = Vec::from_iter(check.description().split("\n\n"));
     assert_eq!(paragraphs.len(), 2, "{paragraphs:?}");
@@ -16,7 +16,7 @@ fn check_description_contains_only_the_summary_and_the_rationale() {
 }
 
 #[test]
-fn pages_link_only_to_other_bundled_pages() {
+fn manual_pages_in_the_binary_cover_every_check_and_link_only_to_each_other() {
     let names = Vec::from_iter(list_page_names());
     for name in &names {
         // In a terminal, a page has neither Markdown links nor paths into the repository.
@@ -37,7 +37,7 @@ fn pages_link_only_to_other_bundled_pages() {
 }
 
 #[test]
-fn every_recipe_has_its_own_nonempty_page() {
+fn every_procedure_that_help_text_refers_to_has_its_own_manual_page() {
     use Recipe::*;
     for recipe in [
         ChooseOwner,

@@ -98,7 +98,8 @@ fn max_age_in_the_editor_settings_overrides_the_one_in_the_settings_file() {
 fn findings_that_do_not_depend_on_state_omit_its_age() {
     let text = [
         format!("#- gantrycd.hcl\n{ONE_WEEK_LIMIT}\n"),
-        // `é` is not a valid realm, which is evident from the configuration alone.
+        // Tags the bucket with the invalid realm `é`, which is evident from the configuration
+        // alone.
         stack("a", 30 * DAY).replace(
             "\"b\" {}",
             "\"b\" {\n  tags = { \"gantrycd:resource-identity-realm\" = \"é\" }\n}",
@@ -120,6 +121,7 @@ fn hover_shows_the_age_of_the_state() {
             #- gantrycd.hcl
             {ONE_WEEK_LIMIT}
             {}", stack("a", age)};
+        // Puts the cursor at the start of the bucket's block.
         let text = text.replace("resource \"aws", "$0resource \"aws");
         let hover = hover(&text).unwrap();
         hover.lines().next().unwrap().to_owned()

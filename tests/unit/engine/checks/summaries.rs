@@ -1,5 +1,7 @@
-//! Tests that the editor groups all breaking changes caused by one edit into a single diagnostic.
-//! The configuration in each fixture has been edited, while the state still has the old values.
+//! Tests how the editor presents the damage that an edit would do: all breaking changes with one
+//! cause become a single diagnostic, which is shown at that cause and can be suppressed there. The
+//! last test covers the severity of data loss. The configuration in each fixture has been edited,
+//! while the state still has the old values.
 //!
 //! `#- path` starts a file. A state lists one resource per line, as its address and attributes
 //! (`.NAME=VALUE` or `arn=VALUE`), and outputs as `output.NAME=JSON`.
@@ -192,8 +194,8 @@ fn grouped_diagnostic_is_shown_at_the_local_or_module_argument_that_changed() {
 }
 
 #[test]
-fn separately_edited_subnets_of_an_unchanged_vpc_are_not_grouped() {
-    // Changes the ranges of both subnets.
+fn two_edited_subnets_of_an_unchanged_vpc_get_separate_diagnostics() {
+    // Moves the subnet `own` to `10.0.7.0/24`, and `fixed` to `10.0.8.0/24`.
     let text = root_network(r#""10.0.0.0/16""#)
         .replace("8, 1)", "8, 7)")
         .replace("\"10.0.2.0", "\"10.0.8.0");
@@ -202,14 +204,14 @@ fn separately_edited_subnets_of_an_unchanged_vpc_are_not_grouped() {
 }
 
 #[test]
-fn allow_comment_at_the_cause_suppresses_all_its_findings_and_no_others() {
+fn allow_comment_on_an_edited_value_or_its_block_suppresses_all_findings_that_the_edit_causes() {
     let comment = "# gantrycd-ls: allow breaks-reader, destroys-parent";
     let count =
         |text: &str| checks::run(&Fixture::new(text).snapshot(), &Settings::default()).len();
     let root = root_network(r#""10.9.0.0/16""#);
     let called = module_network(r#""10.9.0.0/16""#, r#"source = "../vpc""#, "vpc");
-    // Each case puts the comment above `line`, and expects that many of the three findings to
-    // remain.
+    // Changing the VPC's range causes three findings. Each case puts the comment above `line`, and
+    // gives the number of findings that remain.
     for (text, line, expected) in [
         (&root, "  cidr_block = \"10.9", 0),
         (&root, r#"resource "aws_vpc""#, 0),
@@ -256,7 +258,7 @@ fn topics(code: &str, module: &str) -> String {
 }
 
 #[test]
-fn local_that_renames_several_objects_is_reported_once() {
+fn edited_local_that_renames_several_topics_is_one_diagnostic() {
     let blocks = ["one", "two"].map(|name| {
         format!("resource \"aws_sns_topic\" \"{name}\" {{ name = \"${{local.prefix}}-{name}\" }}\n")
     });
@@ -273,8 +275,8 @@ fn local_that_renames_several_objects_is_reported_once() {
         ]
     );
 
-    // If another local holds the old value, the resources may have been edited to use `prefix`
-    // instead. Both are then marked, in addition to the local.
+    // If another local holds the old value, the edit may instead have switched the topics from
+    // `old` to `prefix`. Both topics then get a diagnostic, in addition to the local.
     let code = blocks.concat()
         + indoc! {r#"
             locals {
@@ -342,7 +344,7 @@ fn an_output_that_loses_a_key_is_reported_at_the_edited_value() {
         "{found:#?}"
     );
 
-    // The variable file is not to blame for an edit of the output.
+    // If the output itself is edited to use uppercase keys, the error is shown there instead.
     let renamed = output.replace("key =>", "upper(key) =>");
     let found = locations(&buckets(r#"["photos", "tickets"]"#, &renamed));
     assert!(
@@ -354,6 +356,7 @@ fn an_output_that_loses_a_key_is_reported_at_the_edited_value() {
 #[test]
 fn replacing_a_table_is_a_data_loss_note_that_settings_can_raise_to_an_error() {
     // Builds a stack with the configuration `code`, whose state has a table with the hash key `id`.
+    // `state_flag` is appended to the table's line in the state.
     let table = |code: &str, state_flag: &str| {
         formatdoc! {"
             #- a/main.tf

@@ -1,6 +1,7 @@
 //! Tests for edge cases that users have reported against similar linters: where an ignore comment
-//! may appear, and unusual ways of setting tags. A *realm* is a tag that tells apart objects with
-//! the same ID, for example in separate emulators. It can't contain `/` or `é`.
+//! may appear, which quick fixes a duplicate offers, and unusual ways of setting tags. A *realm* is
+//! a tag that tells apart objects with the same ID, for example in separate emulators. It can't
+//! contain `/` or `é`.
 //!
 //! `check` asserts that a fixture has exactly the findings marked with
 //! `^^^ code: part of the message`, and none if it has no marks. `#- path` starts a file.
@@ -116,6 +117,7 @@ fn ignore_directive_has_no_effect_in_strings_or_misplaced_comments() {
                 ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ misplaced-ignore
             }}"},
     ] {
+        // Like `check`, but ignores the data loss that changing the bucket's name would cause.
         check_without_data_loss(&duplicate_buckets(&formatdoc! {"
             {header}
             {mark}
@@ -154,7 +156,7 @@ fn ignore_comment_above_a_local_module_call_is_reported_as_misplaced() {
 }
 
 #[test]
-fn fix_adds_its_comment_before_those_of_other_tools() {
+fn fix_inserts_the_ignore_comment_above_the_comments_of_other_linters() {
     let block = |comments: &str, label: &str| {
         format!("{comments}resource \"aws_s3_bucket\" \"{label}\" {{}}\n")
     };
@@ -306,7 +308,7 @@ fn default_tags_are_checked_for_aliased_and_inherited_providers() {
 }
 
 #[test]
-fn unknown_tags_do_not_hide_a_malformed_realm_in_the_same_map() {
+fn tags_with_unknown_keys_or_values_do_not_hide_a_malformed_realm_in_the_same_map() {
     check(indoc! {r#"
         #- main.tf
         data "aws_caller_identity" "me" {}
@@ -331,7 +333,7 @@ fn unknown_tags_do_not_hide_a_malformed_realm_in_the_same_map() {
 }
 
 #[test]
-fn duplicate_offers_fixes_that_replace_or_exclude_the_resource() {
+fn duplicate_bucket_offers_a_data_source_an_ignore_comment_and_an_opt_out_tag_as_fixes() {
     assert_eq!(
         actions(&duplicate_buckets(
             "resource \"aws_s3_bucket\" \"x$0\" {}\n"

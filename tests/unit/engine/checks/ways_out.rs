@@ -1,5 +1,6 @@
-//! Tests the advice for a stack that is about to destroy an object that another stack needs. The
-//! usual quick fix doesn't work everywhere, so the help text has to suit the stack.
+//! Tests that the advice suits the situation when two stacks manage the same object, or when it
+//! moves from one to the other. The usual quick fix doesn't work with an old Terraform version, for
+//! one of several instances, or with outdated state.
 //!
 //! In a fixture, `#- path` starts a file. A state lists one resource per line, as its address and
 //! attributes. A `Recipe` is a procedure in the manual that help text can refer to.
@@ -57,11 +58,13 @@ fn describe(text: &str) -> String {
 
 /// A `removed` block needs Terraform 1.7, and can't target a single instance.
 #[test]
-fn help_suggests_a_removed_block_only_if_the_version_and_address_allow_it() {
+fn help_suggests_a_removed_block_only_for_a_whole_resource_and_a_recent_terraform_version() {
     let stack_b = stack("b", ORDERS, &table_state("orders", "orders"));
     let by_key = table_state(r#"all["orders"]"#, "orders");
     let by_position = table_state("all[0]", "orders") + &table_state("all[1]", "stock");
     // In each case, stack `a` is about to destroy the table `orders`, which `b` also manages.
+    // `help` is part of the expected advice, and `ForgetByHand` removes an object from the state
+    // manually.
     for (stack_a, help) in [
         // The whole block is gone.
         (
@@ -103,6 +106,7 @@ fn moving_one_count_instance_to_another_stack_requires_for_each_first() {
     );
     assert!(!shifted.contains("Finish the move"), "{shifted}");
 
+    // Once `stock` has a key instead of an index, the fix is offered.
     let moved = indoc! {r#"
         moved {
           from = aws_dynamodb_table.all[1]
@@ -114,7 +118,7 @@ fn moving_one_count_instance_to_another_stack_requires_for_each_first() {
 
 /// Cached state is marked as outdated once `gantrycd-ls refresh` finds that the backend differs.
 #[test]
-fn outdated_cached_state_suggests_a_refresh_instead_of_a_fix() {
+fn duplicate_based_on_outdated_cached_state_suggests_a_refresh_instead_of_a_fix() {
     let describe_with_cache = |blocks: &str, is_outdated: bool| {
         let cached_state = serde_json::json!({
             "version": 1, "name": "a", "outdated": is_outdated, "facts": ["ids", "lifecycle"],

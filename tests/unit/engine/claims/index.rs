@@ -28,8 +28,8 @@ const WORKSPACE: &str = indoc! {r#"
     data.aws_s3_bucket.x arn=arn:aws:s3:::logs
 "#};
 
-/// A stack's *facts* are its entries in the index. They are cached, so they must not contain
-/// secrets.
+/// `facts` returns a stack's entries in the index. They are cached, so they must not contain
+/// secrets such as the backend's `secret_key`.
 #[test]
 fn index_rebuilt_from_serialized_entries_finds_the_same_conflicts() {
     let snapshot = Fixture::new(WORKSPACE).snapshot();
@@ -48,6 +48,7 @@ fn index_rebuilt_from_serialized_entries_finds_the_same_conflicts() {
     // The rebuilt index shows that `b` destroys the bucket, which breaks `d`.
     let (bucket, duplicate) = index.duplicates.get_min().unwrap();
     assert_eq!(duplicate.harm(), Some(Harm::Destroys));
+    // `owner` is the bucket's resource in `b`, and `row` is its position within that stack.
     let owner = index.managers_of(bucket)[0].row();
     let readers = readers_of(&index, index.facts(owner.stack), owner.row, bucket);
     let conflict = broken_readers(&index, owner, &readers).unwrap();

@@ -52,8 +52,9 @@ fn workspace(
     .replace("TYPE", resource_type)
 }
 
-/// Returns the worst reported effect in each of three cases: `a` keeps the object, destroys it, or
-/// forgets it with a `removed` block. `object` is a resource type and an ARN.
+/// Returns the worst reported effect in three cases, in this order: `a` keeps the object, destroys
+/// it, or forgets it with a `removed` block. `object` is a resource type and an ARN, and the other
+/// parameters are as in [`workspace`].
 fn worst_harms(object: (&str, &str), provider: &str, consumer: &str) -> [Option<Harm>; 3] {
     let forgets = indoc! {"
         removed {
@@ -94,7 +95,7 @@ fn import(id: &str, source: &str) -> String {
 }
 
 #[test]
-fn import_is_matched_with_the_owning_stack_by_any_form_of_id() {
+fn importing_an_object_of_another_stack_is_reported_whether_by_arn_short_id_or_name() {
     let key = format!("arn:aws:kms:eu-west-1:111122223333:key/{KMS_KEY_ID}");
     // Each case is the object, the import ID and a provider argument. A role name or key ID only
     // identifies the object if the account is known.
@@ -126,7 +127,7 @@ fn import_is_matched_with_the_owning_stack_by_any_form_of_id() {
 }
 
 #[test]
-fn ignored_or_unmatched_import_is_not_reported() {
+fn import_is_not_reported_if_it_opts_out_or_may_refer_to_a_different_object() {
     let (subnet, role) = (
         ("aws_subnet", SUBNET_ARN),
         ("aws_iam_role", "arn:aws:iam::111122223333:role/run"),
@@ -141,12 +142,13 @@ fn ignored_or_unmatched_import_is_not_reported() {
               id = "{SUBNET}"
             }}"#}
     };
+    // The module call passes `providers = { aws = aws.other }` instead of `ids`.
     let through_other_provider = import("run", "acme/net/aws")
         .replace("ids = local.ids\n}", "providers = { aws = aws.other }\n}");
     for (object, provider, consumer) in [
         // The ID belongs to another subnet.
         (subnet, "", import("subnet-0000000000000000f", "../m")),
-        // The target module doesn't exist.
+        // The import targets `module.other`, which doesn't exist.
         (
             subnet,
             "",
@@ -197,7 +199,7 @@ fn destroying_an_object_breaks_a_new_data_source_that_uses_its_short_id() {
     );
     // A disabled data source reads nothing.
     assert_eq!(worst_harms(subnet, "", &data("count = 0")), [None; 3]);
-    // The same applies to a data source that read another subnet in the last apply.
+    // An existing data source that read another subnet in the last apply breaks like a new one.
     let edited = data("")
         + indoc! {"
 

@@ -114,6 +114,7 @@ fn remote_state_matches_only_if_every_location_argument_is_known_and_equal() {
         ),
         ("local", r#"path = "../states/net""#),
     ] {
+        // `owner` is the arguments of the backend, and `reader` those of the data source.
         let find = |owner: &str, reader: &str| {
             dependencies(&backend(kind, owner), &remote_state(kind, reader, ""))
         };
@@ -148,7 +149,7 @@ fn remote_state_matches_only_if_every_location_argument_is_known_and_equal() {
 }
 
 #[test]
-fn remote_state_matches_only_a_backend_on_the_same_storage_service() {
+fn remote_state_matches_only_a_backend_on_the_same_server_or_aws_partition() {
     let kubeconfig = r#"secret_suffix = "s", config_path = "kubeconfig""#;
     // Each case is the backend type, the extra arguments of the backend and of the data source, and
     // the result. Both also get the arguments in `S3`, which `pg` and `kubernetes` ignore.
@@ -213,7 +214,7 @@ fn remote_state_matches_only_a_backend_on_the_same_storage_service() {
 }
 
 #[test]
-fn equivalent_spellings_of_a_backend_match_the_same_stack() {
+fn remote_state_matches_a_backend_that_describes_the_same_location_differently() {
     let cloud = r#"organization = "o", workspaces = { name = "n" }"#;
     for (net, web) in [
         // Without a backend, the state is in `terraform.tfstate`.
@@ -258,7 +259,7 @@ fn equivalent_spellings_of_a_backend_match_the_same_stack() {
 }
 
 #[test]
-fn workspace_argument_selects_the_stack_of_that_terraform_workspace() {
+fn remote_state_with_a_workspace_argument_reads_the_stack_of_that_workspace() {
     // `net` only has state for the Terraform workspace `blue`.
     let net = backend("s3", S3) + "#- net/terraform.tfstate.d/blue/terraform.tfstate\naws_vpc.v\n";
     for (config, workspace, expected) in [
@@ -325,7 +326,7 @@ fn remote_state_can_select_a_workspace_by_its_full_storage_key() {
             "net@blue Always",
             "{kind}"
         );
-        // Without state for `blue`, the dependency is on `net` itself.
+        // Without state for `blue`, there is no stack `net@blue`, so the dependency is on `net`.
         assert_eq!(dependencies(&net, &web), "net Always", "{kind}");
         // A workspace name can't contain a slash.
         assert_eq!(
@@ -337,7 +338,7 @@ fn remote_state_can_select_a_workspace_by_its_full_storage_key() {
 }
 
 #[test]
-fn reading_an_unfetched_workspace_is_a_dependency_but_not_a_cycle() {
+fn remote_state_of_a_workspace_with_no_known_state_is_a_dependency_but_not_a_cycle() {
     let (other, in_prod) = (r#"bucket = "b", key = "web""#, r#"workspace = "prod""#);
     // The stacks read each other, but `web` reads the workspace `prod`, which may not be the one
     // that reads `web`. `check` therefore expects no findings.
@@ -426,7 +427,7 @@ fn remote_state_matches_a_bucket_set_in_a_tfbackend_file() {
 }
 
 #[test]
-fn count_and_state_decide_whether_a_dependency_exists_before_or_after_apply() {
+fn remote_state_dependency_starts_or_ends_with_the_apply_that_changes_its_count() {
     let state_with_one_instance = "#- web/terraform.tfstate\ndata.terraform_remote_state.x[0]\n";
     // Each case is a line in the data source, what follows the data source, and the result.
     for (more, rest, expected) in [
@@ -472,8 +473,8 @@ fn dependency_is_updated_when_the_data_source_or_the_backend_is_edited() {
     let fixture = net_and_web(&backend("s3", S3), &web);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     analyzer.update(&mut workspace);
-    // The data source is in module `m`. The edits build on each other, and each one replaces a
-    // file.
+    // The data source is in module `m`. Each step replaces a file, on top of the earlier steps, and
+    // gives the expected dependency and the number of data source instances (`rows`) in `web`.
     for (file, text, expected, instances_in_web) in [
         (
             "n/main.tf",

@@ -4,8 +4,8 @@
 use gantrycd_claims::internals::{ClaimEntry, ClaimTable, SortedEntries};
 use gantrycd_inputs::project::{RowId, StackId};
 
-/// Builds an entry. `hash` is shifted into the leading bits, which select the table's shard, so
-/// that small numbers spread over several shards.
+/// Builds an entry for the resource instance number `row`. `hash` is shifted into the leading bits,
+/// which select the table's shard, so that small numbers spread over several shards.
 fn entry(hash: u64, row: u64) -> ClaimEntry {
     ClaimEntry {
         hash: hash << 50,
@@ -26,7 +26,7 @@ fn table(entries: &[ClaimEntry]) -> ClaimTable {
 }
 
 #[test]
-fn replacing_entries_gives_the_same_table_as_building_it_afresh() {
+fn claim_table_updated_in_place_equals_one_built_from_scratch() {
     // 500 entries share 40 hashes. The first 200 are replaced by 30 with the hashes 0, 3, 6, ….
     let all: Vec<_> = (0..500).map(|row| entry(row % 40, row)).collect();
     let (old, kept) = all.split_at(200);
@@ -35,7 +35,7 @@ fn replacing_entries_gives_the_same_table_as_building_it_afresh() {
     let earlier_clone = updated.clone();
     updated.replace(&sorted(old), &sorted(&new));
 
-    // The table's only field is its list of shards.
+    // `.0` is the table's list of shards, which hold all its entries.
     assert_eq!(updated.0, table(&[kept, &new].concat()).0);
     assert_eq!(earlier_clone.0, table(&all).0, "a clone is left alone");
 

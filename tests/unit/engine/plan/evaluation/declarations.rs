@@ -204,7 +204,8 @@ fn open(root: &Path) -> Snapshot {
     ))
 }
 
-/// Maps the name of each stack to its only resource instance.
+/// Maps the name of each stack to its only resource instance. An instance's `claim` is its identity
+/// in the state, and `planned_claim()` is its identity after the next apply.
 fn resource_by_stack(snapshot: &Snapshot) -> BTreeMap<&str, &ResolvedRow> {
     snapshot
         .stacks
@@ -306,12 +307,12 @@ fn own_identity_tag_takes_precedence_over_default_tags() {
 }
 
 #[test]
-fn own_realm_tag_takes_precedence_over_default_tags_when_the_id_is_an_arn() {
+fn own_realm_tag_takes_precedence_over_default_tags_for_a_resource_identified_by_its_arn() {
     check_grid(REALMS, REALM, None, realm_notation);
 }
 
 #[test]
-fn own_realm_tag_takes_precedence_over_default_tags_when_the_id_is_a_tag() {
+fn own_realm_tag_takes_precedence_over_default_tags_for_a_resource_with_an_identity_tag() {
     check_grid(REALMS, REALM, Some(IDENTITY), realm_notation);
 }
 
@@ -340,7 +341,7 @@ fn resource_without_state_has_an_identity_only_if_its_own_tag_declares_one() {
 }
 
 #[test]
-fn ids_in_default_tags_and_malformed_realms_are_reported_on_their_lines() {
+fn custom_ids_in_default_tags_and_malformed_realms_are_reported_on_the_line_that_sets_them() {
     for (grid, key) in [(IDENTITIES, IDENTITY), (REALMS, REALM)] {
         let cells = cells(grid);
         let root = tempfile::tempdir().unwrap();

@@ -58,7 +58,7 @@ fn references_to_attributes_that_the_provider_may_change_are_unknown() {
 }
 
 #[test]
-fn references_to_blocks_that_may_be_disabled_are_unknown() {
+fn references_to_a_resource_or_module_are_unknown_unless_lifecycle_enabled_is_known_to_be_true() {
     // Evaluates `argument` when both the resource and the module call set OpenTofu's `enabled` to
     // the given expression.
     let value_of = |enabled: &str, argument: &str| {

@@ -67,7 +67,7 @@ fn unknown_references(tags: &str) -> Vec<String> {
 }
 
 #[test]
-fn references_are_traced_to_their_unknown_source() {
+fn unknown_realm_is_traced_to_the_references_that_make_it_unknown() {
     for (tags, expected) in [
         // The unknown `Name` tag doesn't affect the realm, so it isn't listed.
         (
@@ -108,7 +108,7 @@ fn references_are_traced_to_their_unknown_source() {
 }
 
 #[test]
-fn no_reference_is_blamed_unless_it_makes_the_realm_unknown() {
+fn no_unknown_references_are_listed_for_a_known_absent_or_cyclic_realm() {
     for tags in [
         // The realm is known.
         r#"{ "gantrycd:resource-identity-realm" = var.known, Name = var.unset }"#,

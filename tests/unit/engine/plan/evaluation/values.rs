@@ -185,7 +185,8 @@ fn values_are_traced_to_the_source_text_they_came_from() {
         "alice",
         &["local.list", "local.realm"],
     );
-    // A set keeps the first of two equal elements.
+    // The set is sorted to `["y", "z"]`, and its `"z"` comes from the first of the two in the
+    // source.
     let set = local("set");
     let origin_of_z = set.elements()[1].origin.as_ref().unwrap();
     let first_z = locals.text.find("z\"").unwrap();
@@ -236,8 +237,8 @@ fn unknown_map_entry_does_not_make_the_other_entries_unknown() {
         list     = [var.unknown, "b"][1]
         logic    = false && var.unknown
     "#});
-    // `?` means that the key exists but its value is unknown, and `unknown` that the key may or may
-    // not exist.
+    // Looks up `key` in the local `name`. The result is the value, `?` if the key exists but its
+    // value is unknown, `absent` if it doesn't exist, or `unknown` if it may or may not exist.
     let text = |name: &str, key: &str| match locals.get(name).get(key) {
         KeyLookup::Entry(entry) => entry.value.as_text().unwrap_or("?").to_owned(),
         KeyLookup::Absent => "absent".into(),

@@ -2,10 +2,13 @@
 //! resources with the same name collide. The `scopes` setting in `gantrycd.hcl` gives either the
 //! real ID or a *label*, which is any other string.
 //!
-//! Equal names are reported as `unknown-scope` while a scope is unknown. In the same scope, they
-//! are a `duplicate-identity`, or a `same-slot` if the name is unique but doesn't determine the
-//! object's ID. In a fixture, `#- path` starts a file, and `^^^ severity code: text` expects a
-//! finding.
+//! Equal names in two stacks are reported as `unknown-scope` while a scope is unknown. In the same
+//! scope, they are a `duplicate-identity`, or a `same-slot` if the name is unique but doesn't
+//! determine the object's ID. Within one stack, they are a `duplicate-in-stack`. `workspace-file`
+//! reports a mistake in `gantrycd.hcl`.
+//!
+//! In a fixture, `#- path` starts a file. `check` expects a finding wherever a line is underlined
+//! with `^^^ severity code: part of the message`.
 
 mod copies;
 
@@ -21,7 +24,7 @@ const SECRET: &str = r#"resource "aws_secretsmanager_secret" "s" { name = "key" 
 const TOPIC: &str = r#"resource "google_pubsub_topic" "t" { name = "sales" }"#;
 const REGION: &str = r#"provider "aws" { region = "eu-west-1" }"#;
 /// The policy as it appears in a state file, which reveals its account.
-const POLICY_ROW: &str = "aws_iam_policy.p arn=arn:aws:iam::111122223333:policy/uploads";
+const POLICY_IN_STATE: &str = "aws_iam_policy.p arn=arn:aws:iam::111122223333:policy/uploads";
 
 /// Returns a stack with a remote backend whose state hasn't been fetched.
 fn stack(name: &str, blocks: &[&str]) -> String {
@@ -110,7 +113,7 @@ fn scopes_setting_decides_whether_equal_names_are_duplicates() {
 }
 
 #[test]
-fn scope_labels_work_for_aws_google_and_azure_resources() {
+fn equal_names_conflict_once_scopes_puts_both_stacks_in_one_account_project_or_subscription() {
     let group = r#"resource "azurerm_resource_group" "g" { name = "shop" }"#;
     let item = r#"resource "google_compute_project_metadata_item" "i" { key = "k" }"#;
     let slot = "a same-slot, b same-slot";
@@ -168,7 +171,7 @@ fn provider_in_a_module_inherits_the_scope_unless_it_sets_credentials() {
 }
 
 #[test]
-fn stacks_with_different_profiles_or_roles_are_not_reported() {
+fn equal_names_are_not_reported_if_the_stacks_use_different_aws_profiles_or_roles() {
     let profile = |name: &str| format!(r#"provider "aws" {{ profile = {name} }}"#);
     let role = |arn: &str| {
         formatdoc! {r#"
@@ -176,6 +179,7 @@ fn stacks_with_different_profiles_or_roles_are_not_reported() {
               assume_role {{ role_arn = {arn} }}
             }}"#}
     };
+    // Different credentials suggest different accounts, so not even `unknown-scope` is reported.
     for (one, other, expected) in [
         (profile("\"dev\""), profile("\"dev\""), UNKNOWN),
         (profile("\"dev\""), profile("\"prod\""), ""),
@@ -189,15 +193,15 @@ fn stacks_with_different_profiles_or_roles_are_not_reported() {
 }
 
 #[test]
-fn stacks_with_the_same_scope_label_share_the_account_known_for_one_of_them() {
+fn account_known_for_one_stack_applies_to_stacks_with_the_same_value_in_scopes() {
     let allowed = r#"provider "aws" { allowed_account_ids = ["111122223333"] }"#;
-    let topic_row = "google_pubsub_topic.t .id=projects/shop-prod/topics/sales";
+    let topic_in_state = "google_pubsub_topic.t .id=projects/shop-prod/topics/sales";
     let settings = r#"scopes = { aws = "PROD", google = "PROD" }"#;
     // Stack `a` reveals its real account or project, through its state or its provider block.
     for (a, block) in [
-        (applied("a", &[POLICY], POLICY_ROW), POLICY),
+        (applied("a", &[POLICY], POLICY_IN_STATE), POLICY),
         (stack("a", &[allowed, POLICY]), POLICY),
-        (applied("a", &[TOPIC], topic_row), TOPIC),
+        (applied("a", &[TOPIC], topic_in_state), TOPIC),
     ] {
         let files = a + &stack("b", &[block]);
         assert_eq!(findings(&files, ""), "b unknown-scope", "{files}");
@@ -207,11 +211,11 @@ fn stacks_with_the_same_scope_label_share_the_account_known_for_one_of_them() {
 
 #[test]
 fn scopes_setting_that_contradicts_the_state_is_reported() {
-    // The states of `a` and `b` are in different accounts.
-    let other_row = POLICY_ROW.replace("1111", "9999");
+    // The state of `a` is in account 111122223333, and that of `b` in 999922223333.
+    let in_other_account = POLICY_IN_STATE.replace("1111", "9999");
     let (applied_a, applied_b) = (
-        applied("a", &[POLICY], POLICY_ROW),
-        applied("b", &[POLICY], &other_row),
+        applied("a", &[POLICY], POLICY_IN_STATE),
+        applied("b", &[POLICY], &in_other_account),
     );
     let unapplied = stack("b", &[POLICY]);
     check(&formatdoc! {r#"
@@ -230,6 +234,7 @@ fn scopes_setting_that_contradicts_the_state_is_reported() {
                            ^^^^^^ warning workspace-file: stack `a` uses `111122223333`, but stack `b` uses `999922223333`
         }}
     "#});
+    // A setting that agrees with the state isn't reported.
     assert_eq!(
         findings(&applied_a, r#"scopes = { aws = "111122223333" }"#),
         ""
@@ -237,7 +242,7 @@ fn scopes_setting_that_contradicts_the_state_is_reported() {
 }
 
 #[test]
-fn aws_caller_identity_evaluates_to_an_account_id_but_never_to_a_label() {
+fn aws_caller_identity_takes_its_account_from_scopes_only_if_that_is_a_real_account_id() {
     let bucket = indoc! {r#"
         data "aws_caller_identity" "me" {}
         resource "aws_s3_bucket" "b" { bucket = "x${data.aws_caller_identity.me.account_id}" }"#};
@@ -276,12 +281,12 @@ fn duplicate_in_undeployed_stacks_is_an_error_once_a_stack_block_sets_their_scop
 /// The policy's name comes from `variables` in `gantrycd.hcl`, so the duplicate would go undetected
 /// if a fix overrode that setting.
 #[test]
-fn fixes_that_set_scopes_preserve_the_other_settings() {
+fn quick_fixes_that_add_scopes_to_gantrycd_hcl_preserve_its_other_settings() {
     let policy = indoc! {r#"
         variable "name" {}
         resource "aws_iam_policy" "p" { name = var.name }"#};
     let values = r#"variables = { name = "uploads" }"#;
-    let applied_a = applied("a", &[POLICY], POLICY_ROW);
+    let applied_a = applied("a", &[POLICY], POLICY_IN_STATE);
     for files in [pair(&[policy]), applied_a + &stack("b", &[policy])] {
         // The fixes have to work with each of these layouts of `gantrycd.hcl`.
         for settings in [
@@ -399,6 +404,7 @@ fn module_called_twice_creates_a_duplicate_only_if_its_arguments_are_equal() {
         variable "team" {}
         resource "aws_iam_policy" "p" { name = "${var.team}-uploads" }
     "#};
+    // Each case is the `team` argument of the two calls, and the findings.
     for (one, other, expected) in [
         ("data.x.a.name", "data.x.b.name", ""),
         ("\"shop\"", "\"shop\"", "a duplicate-in-stack"),

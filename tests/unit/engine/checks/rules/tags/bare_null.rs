@@ -191,7 +191,7 @@ fn fix_removes_the_entry_of_a_null_realm() {
 
 /// `check --fix` only applies safe fixes. In `default_tags`, `"null"` would opt out every resource.
 #[test]
-fn fix_is_marked_unsafe_if_it_opts_out_a_whole_stack() {
+fn fix_that_quotes_a_null_identity_tag_is_marked_unsafe_in_default_tags() {
     let text = |block: &str| {
         formatdoc! {r#"
             #- main.tf
@@ -222,7 +222,7 @@ fn fix_is_marked_unsafe_if_it_opts_out_a_whole_stack() {
 }
 
 #[test]
-fn only_the_quoting_fix_is_offered_in_json() {
+fn null_tag_in_json_can_be_quoted_by_a_fix_but_not_removed() {
     let json = |key: &str| {
         formatdoc! {r#"
             #- main.tf.json
@@ -241,9 +241,10 @@ fn only_the_quoting_fix_is_offered_in_json() {
 }
 
 /// `twice` has two instances, which receive the tags both directly and from the provider.
-/// `by_default` is the third resource, and a KMS alias doesn't support tags.
+/// `by_default` is the third resource, and a KMS alias doesn't support tags. The finding for the
+/// misspelled key `gantrycd:realm` counts resources in the same way.
 #[test]
-fn message_counts_each_taggable_instance_once() {
+fn number_of_affected_resources_counts_each_taggable_instance_once() {
     check(indoc! {r#"
         #- main.tf
         locals {

@@ -54,7 +54,7 @@ fn untaggable_resource_that_cannot_inherit_the_realm_is_reported() {
 }
 
 #[test]
-fn untaggable_resource_that_cannot_inherit_the_opt_out_is_reported() {
+fn untaggable_resource_is_reported_if_default_tags_opt_out_of_duplicate_detection() {
     check(indoc! {r#"
         #- main.tf
         provider "aws" {
@@ -70,7 +70,7 @@ fn untaggable_resource_that_cannot_inherit_the_opt_out_is_reported() {
 }
 
 #[test]
-fn resource_is_not_reported_unless_its_provider_sets_a_known_realm() {
+fn untaggable_resource_is_not_reported_if_it_is_ignored_or_its_provider_has_no_known_realm() {
     let state = "aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/a untaggable";
     let alias = r#"resource "aws_kms_alias" "a" {}"#;
     for configuration in [
@@ -215,7 +215,7 @@ fn module_inherits_the_default_provider_even_if_others_are_passed() {
         Inherits::No,
     );
     check_module_call("providers = var.providers", module, Inherits::No);
-    // The module's `aws` may be a different provider.
+    // The `source` of the module's `aws` is unknown, so it may be a different provider.
     let source = module.replace("\"hashicorp/aws\"", "var.source");
     check_module_call(
         "providers = { aws.other = aws.live, }",
@@ -275,7 +275,7 @@ fn realm_is_traced_through_provider_for_each_instances() {
 }
 
 #[test]
-fn fix_ignores_all_affected_resources_in_a_file() {
+fn one_fix_adds_ignore_comments_to_all_untaggable_resources_in_a_file() {
     let state = indoc! {"
         #- terraform.tfstate
         aws_kms_alias.a arn=arn:aws:kms:us-east-1:111122223333:alias/a untaggable
@@ -300,7 +300,7 @@ fn fix_ignores_all_affected_resources_in_a_file() {
 }
 
 #[test]
-fn fix_adds_an_ignore_comment() {
+fn fix_adds_an_ignore_comment_to_the_untaggable_resource() {
     check_action(
         &formatdoc! {r#"
             #- main.tf
@@ -331,7 +331,7 @@ fn untaggable_resource_is_reported_in_json_configuration() {
 
 /// The expected message quotes the end of the ARN in stack `a`.
 #[test]
-fn resource_in_a_shared_module_is_reported_once_for_the_first_stack() {
+fn untaggable_resource_in_a_shared_module_is_reported_once_for_the_first_stack() {
     let stack = |name: &str| {
         formatdoc! {r#"
             #- {name}/main.tf
@@ -355,7 +355,7 @@ fn resource_in_a_shared_module_is_reported_once_for_the_first_stack() {
 /// those tags too, the realm merely fails to reach the alias. Otherwise, it has no effect anywhere,
 /// and is reported as `untaggable-type`.
 #[test]
-fn finding_changes_when_another_stack_starts_or_stops_using_the_shared_tags() {
+fn finding_becomes_untaggable_type_when_the_last_taggable_resource_stops_using_the_realm() {
     let fixture = Fixture::new(indoc! {r#"
         #- tags/main.tf
         output "all" {
@@ -398,7 +398,7 @@ fn finding_changes_when_another_stack_starts_or_stops_using_the_shared_tags() {
 }
 
 #[test]
-fn shared_realm_is_reported_at_the_resource_only_if_another_resource_uses_it() {
+fn autoscaling_group_is_reported_instead_of_its_realm_tag_if_a_taggable_resource_shares_the_tag() {
     // gantrycd doesn't read an Auto Scaling group's `tag` blocks, so the realm can't reach it.
     // `at_key` and `at_block` are the findings expected at the tag's key and at the group.
     let text = |at_key: &str, at_block: &str, queue_tags: &str| {
@@ -427,6 +427,7 @@ fn shared_realm_is_reported_at_the_resource_only_if_another_resource_uses_it() {
     };
     let unreached = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ information declaration-does-not-reach: \
         The realm `alice` in a shared map doesn't apply to `aws_autoscaling_group.g`";
+    // While the queue uses the realm, the group is reported. Otherwise, the tag itself is useless.
     check(&text("", unreached, "local.tags"));
     check(&text(
         "^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type",

@@ -12,7 +12,7 @@ use gantrycd_support::fixture::{TWO_STACKS, check, check_action};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn provider_is_reported_once_at_its_first_local_endpoint() {
+fn provider_with_several_local_endpoints_is_reported_only_at_the_first() {
     check(indoc! {r#"
         #- main.tf
         variable "port" {
@@ -47,7 +47,7 @@ fn emulator_account_in_the_state_is_reported_once_per_stack() {
         aws_sqs_queue.a arn=arn:aws:sqs:us-east-1:000000000000:a
         aws_sqs_queue.b arn=arn:aws:sqs:us-east-1:000000000000:b
     "};
-    // Rename the queues in the second stack, so that they aren't reported as duplicates.
+    // The second stack's queues are called `other-a` and `other-b`, so they aren't duplicates.
     let other_state = state.replace("000:", "000:other-");
     check(&formatdoc! {r#"
         #- with_a_block/main.tf

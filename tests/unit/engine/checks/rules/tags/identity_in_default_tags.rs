@@ -10,7 +10,7 @@ use gantrycd_support::fixture::{TWO_STACKS, check};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn id_in_default_tags_is_reported() {
+fn identity_tag_with_a_custom_id_is_reported() {
     check(indoc! {r#"
         #- main.tf
         provider "aws" {
@@ -70,7 +70,7 @@ fn default_tag_is_not_reported_unless_it_is_known_to_set_a_custom_id() {
 }
 
 #[test]
-fn id_from_a_local_in_a_shared_module_is_reported_once_at_its_source() {
+fn custom_id_from_a_local_in_a_shared_module_is_reported_once_at_the_local() {
     check(&formatdoc! {r#"
         {TWO_STACKS}
         #- m/main.tf
@@ -88,7 +88,7 @@ fn id_from_a_local_in_a_shared_module_is_reported_once_at_its_source() {
 }
 
 #[test]
-fn id_in_default_tags_is_reported_in_json_configuration() {
+fn identity_tag_with_a_custom_id_is_reported_in_json_configuration() {
     check(indoc! {r#"
         #- main.tf.json
         {"provider": {"aws": {"default_tags": {"tags": {"gantrycd:resource-identity": "net/a"}}}}}

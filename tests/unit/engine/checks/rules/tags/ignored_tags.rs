@@ -112,7 +112,7 @@ fn ignored_tag_is_reported_in_json_configuration() {
 /// `same` isn't reported because its tag is already in the state, and `not_there_yet` because
 /// `ignore_changes` doesn't apply when a resource is created.
 #[test]
-fn tag_edit_that_ignore_changes_discards_is_reported() {
+fn edited_identity_tag_is_reported_if_ignore_changes_covers_it() {
     for ignored in [
         "[tags]",
         "all",
@@ -157,7 +157,7 @@ fn tag_edit_that_ignore_changes_discards_is_reported() {
 }
 
 #[test]
-fn tag_is_not_reported_if_it_may_reach_the_state() {
+fn identity_tag_is_not_reported_unless_ignore_tags_or_ignore_changes_is_known_to_cover_it() {
     // The provider ignores other keys, unknown keys or none.
     for ignored in [
         r#"keys = ["Name"]"#,

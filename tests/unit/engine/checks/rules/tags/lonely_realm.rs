@@ -131,7 +131,7 @@ fn typo_in_the_state_is_not_reported_once_the_configuration_corrects_it() {
 }
 
 #[test]
-fn fix_writes_the_common_realm() {
+fn fix_replaces_a_misspelled_realm_with_the_one_that_other_stacks_use() {
     let common_stacks = stacks(COMMON_REALM);
     // CRLF line endings, non-ASCII text and a byte order mark mustn't shift the edit.
     let queue = |realm: &str| {
@@ -152,7 +152,7 @@ fn fix_writes_the_common_realm() {
 }
 
 #[test]
-fn realms_shorter_than_three_characters_are_not_compared() {
+fn realms_shorter_than_three_characters_are_not_checked_for_typos() {
     for (common, lonely, expected_findings) in [
         ("dev", "dex", 1),
         ("eu", "au", 0),

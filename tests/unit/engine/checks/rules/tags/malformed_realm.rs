@@ -166,6 +166,8 @@ fn invalid_realm_in_default_tags_lists_the_affected_resources() {
 
 #[test]
 fn invalid_realm_is_not_reported_if_the_tag_has_no_effect() {
+    // Besides the cases in the root stack, `fork` uses an unsupported fork of the AWS provider,
+    // `optout` opts out in its default tags, and `override` corrects the realm in an override file.
     check(indoc! {r#"
         #- main.tf
         # gantrycd:resource-identity: ignore=true
@@ -439,7 +441,7 @@ fn realm_from_a_variable_is_reported_in_the_file_that_takes_precedence() {
         }}
         #- b/main.tf
     "#});
-    // If nothing overrides the default, the finding is shown there.
+    // If nothing overrides the default, the finding is shown there, so add a mark below it.
     check(&main.replace(
         "\"default/ed\"",
         "\"default/ed\"\n             ^^^^^^^^^^ malformed-realm",
@@ -640,7 +642,7 @@ fn realm_is_underlined_exactly_despite_crlf_and_a_byte_order_mark() {
 /// Each broken file may have been meant to override the invalid realm. `check_with_syntax_errors`
 /// ignores the findings about the broken file itself.
 #[test]
-fn invalid_realm_is_not_reported_if_a_broken_file_may_override_it() {
+fn invalid_realm_is_not_reported_if_it_is_ephemeral_or_a_broken_file_may_override_it() {
     let main = indoc! {r#"
         #- main.tf
         variable "realm" {
@@ -702,7 +704,7 @@ fn invalid_realm_is_not_reported_if_a_broken_file_may_override_it() {
           tags = {{}}
         }}
     "#});
-    // The value of an ephemeral variable isn't checked either.
+    // Without any broken file, the default isn't checked either if the variable is `ephemeral`.
     check_with_syntax_errors(&main.replace("default", "ephemeral = true\n  default"));
 }
 
@@ -782,6 +784,8 @@ fn unknown_tags_hide_the_finding_only_if_they_may_override_the_realm() {
     "#});
 }
 
+/// Unlike a variable's default, a local can't be overridden by Terragrunt. The realm of `acme_zone`
+/// isn't checked, because its provider is unsupported.
 #[test]
 fn literal_realm_is_reported_even_if_the_terragrunt_source_is_unknown() {
     check(indoc! {r#"

@@ -43,7 +43,8 @@ fn sensitive_tag_is_reported_at_its_value() {
     "#};
     check(text);
     let findings = gantrycd_checks::run(&Fixture::new(text).snapshot(), &Default::default());
-    // The findings caused by a sensitive variable also point to its declaration.
+    // The first two findings are caused by `var.secret`, so they also point to `sensitive = true`
+    // in its declaration. The third has no variable to point to.
     let related: Vec<_> = findings.iter().map(|it| it.text.related.len()).collect();
     assert_eq!(related, [1, 1, 0]);
     assert_eq!(
@@ -102,7 +103,7 @@ fn sensitive_input_of_a_shared_module_is_reported_once() {
 
 /// Both instances of the VPC receive the same ID, so they are also reported as duplicates.
 #[test]
-fn resource_with_several_instances_appears_once_in_the_related_locations() {
+fn resource_with_several_instances_is_listed_once_as_having_the_sensitive_tag() {
     let text = indoc! {r#"
         #- main.tf
         variable "secret" {
@@ -147,7 +148,7 @@ fn sensitive_tag_is_reported_in_json_configuration() {
 
 /// gantrycd sees every sensitive ID as `(sensitive value)`, so they all look like the same object.
 #[test]
-fn sensitive_ids_are_reported_as_duplicates_without_revealing_them() {
+fn sensitive_identity_tags_are_reported_as_duplicates_without_revealing_their_values() {
     let stack = |name: &str| {
         let tags = json!({"gantrycd:resource-identity": "s3cr3t"});
         let path_to_tag = json!([

@@ -129,7 +129,7 @@ fn fix_corrects_a_misspelled_key() {
 }
 
 #[test]
-fn fix_is_withheld_or_marked_unsafe_where_it_could_break_the_configuration() {
+fn fix_for_a_misspelled_key_is_withheld_or_marked_unsafe_if_it_could_break_the_configuration() {
     // Inside a JSON template, the key's quotes would need escapes.
     check_no_action(indoc! {r#"
         #- main.tf.json
@@ -155,7 +155,7 @@ fn fix_is_withheld_or_marked_unsafe_where_it_could_break_the_configuration() {
 }
 
 #[test]
-fn no_fix_is_offered_if_the_key_cannot_simply_be_replaced() {
+fn no_fix_is_offered_if_the_intended_key_is_unclear_or_taken_or_the_key_is_computed() {
     for entry in [
         // The key resembles neither of the valid ones.
         "\"gantrycd:owner$0\" = 1",

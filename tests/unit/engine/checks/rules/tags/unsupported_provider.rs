@@ -9,7 +9,7 @@ use gantrycd_support::fixture::{TWO_STACKS, check};
 use indoc::{formatdoc, indoc};
 
 #[test]
-fn tags_on_unsupported_providers_and_mirrors_are_reported() {
+fn gantrycd_tags_are_reported_if_the_provider_is_unsupported_or_from_a_private_registry() {
     check(indoc! {r#"
         #- main.tf
         terraform {

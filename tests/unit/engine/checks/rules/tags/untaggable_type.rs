@@ -89,7 +89,7 @@ fn type_is_taggable_if_the_state_has_null_tags_and_no_tags_all() {
 }
 
 #[test]
-fn type_is_not_called_untaggable_if_the_provider_may_be_a_mirror() {
+fn type_is_not_called_untaggable_unless_the_provider_is_known_to_be_the_official_one() {
     let block = indoc! {r#"
         resource "aws_kms_alias" "a" {
           tags = { "gantrycd:resource-identity" = "null" }
@@ -109,6 +109,7 @@ fn type_is_not_called_untaggable_if_the_provider_may_be_a_mirror() {
             }}
         "#}
     };
+    // The provider's unofficial source is set directly, in an override file, and then in JSON.
     let mirror = requires("mirror.example/hashicorp/aws");
     check(&formatdoc! {"
         #- main.tf
@@ -200,6 +201,7 @@ fn ignore_comment_is_not_offered_for_a_resource_without_an_identity() {
         actions(&format!("#- main.tf\n{block}{state}")),
         ["Delete the tags of aws_lakeformation_resource.v"]
     );
+    // Removes the cursor, and adds a mark below the tag to check the finding's message.
     let block = block.replace("$0", "").replace(
         "null\" }",
         "null\" }\n           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: this resource has no \
@@ -267,6 +269,7 @@ fn tag_in_a_shared_map_is_reported_only_if_no_taggable_resource_uses_it() {
             }
         "#},
     ] {
+        // Adds a mark below the alias's first line.
         let header = "resource \"aws_kms_alias\" \"a\" {\n";
         let note = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach\n";
         check(&module("", other_use).replace(header, &[header, note].concat()));
@@ -274,7 +277,7 @@ fn tag_in_a_shared_map_is_reported_only_if_no_taggable_resource_uses_it() {
 }
 
 #[test]
-fn fix_at_a_shared_map_replaces_the_tags_argument_with_an_ignore_comment() {
+fn fix_for_a_tag_in_a_local_replaces_the_resources_tags_argument_with_an_ignore_comment() {
     let locals = indoc! {r#"
         locals {
           tags = { "gantrycd$0:resource-identity" = "null" }
@@ -285,6 +288,7 @@ fn fix_at_a_shared_map_replaces_the_tags_argument_with_an_ignore_comment() {
           tags = local.tags
         }
     "#};
+    // The local stays as it is, while the alias gains the comment and loses its `tags` line.
     let after = format!("{locals}# gantrycd:resource-identity: ignore=true\n{block}");
     check_action(
         &format!("#- main.tf\n{locals}{block}"),

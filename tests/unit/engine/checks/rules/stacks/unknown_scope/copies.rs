@@ -1,15 +1,18 @@
 //! Tests that copied stacks are found to collide from their configuration alone, as in a fresh
-//! clone. Names only collide within a *scope* (an account, project or subscription), which
-//! `gantrycd.hcl` gives either as a real ID or as an arbitrary label such as `"x"`.
+//! clone, and what an `import` block reveals about a stack's account. Names only collide within a
+//! *scope* (an account, project or subscription), which `gantrycd.hcl` gives either as a real ID or
+//! as an arbitrary label such as `"x"`.
 //!
-//! `stack(name, blocks)` builds a stack without state, and `applied` adds one resource to its
-//! state. `POLICY` declares an IAM policy, and `POLICY_ROW` is that policy in account 111122223333.
-//! `REGION` is a provider block. `findings(files, settings)` lists each finding as `STACK CODE`.
+//! `stack(name, blocks)` builds a stack without state, `applied` adds one resource to its state,
+//! and `pair(blocks)` builds the identical stacks `a` and `b`. `POLICY` declares an IAM policy, and
+//! `POLICY_IN_STATE` is that policy in account 111122223333. `TOPIC` is a Pub/Sub topic, and
+//! `REGION` is a provider block for `eu-west-1`. `findings(files, settings)` lists each finding as
+//! `STACK CODE`, and `DUPLICATE` is that list when `a` and `b` manage the same object.
 
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
 
-use super::{DUPLICATE, POLICY, POLICY_ROW, REGION, TOPIC, applied, findings, pair, stack};
+use super::{DUPLICATE, POLICY, POLICY_IN_STATE, REGION, TOPIC, applied, findings, pair, stack};
 
 /// Settings that put all stacks in the same account and subscription.
 const SCOPES: &str = r#"scopes = { aws = "x", azurerm = "x" }"#;
@@ -62,10 +65,11 @@ fn dns_records_conflict_if_their_zones_come_from_identical_data_sources() {
 /// The record can be matched with one that uses an identical data source, but not with one that has
 /// the zone's real ID. The coverage report therefore mustn't count it as checked.
 #[test]
-fn coverage_omits_a_dns_record_whose_zone_id_is_unknown() {
+fn dns_record_with_an_unknown_zone_id_is_not_counted_as_checked() {
     let files = stack("a", &[&record(r#"name = "shop.test""#)]);
     let snapshot = Fixture::new(&format!("{files}#- gantrycd.hcl\n{SCOPES}\n")).snapshot();
     let stack = snapshot.stacks.iter_lazy().next().unwrap();
+    // `overlap_uses` lists the ways in which the stack's resources can conflict with others.
     let can_conflict = !stack.force().overlap_uses.is_empty();
     assert!(can_conflict);
     assert_eq!(stack.outline.coverage.compared, 0);
@@ -94,7 +98,7 @@ fn security_groups_in_the_default_vpc_conflict_only_in_the_same_region() {
 /// Stack `a` detaches every policy that isn't in its list. The ARN from the data source is unknown,
 /// so it may be the listed one.
 #[test]
-fn attachment_with_an_unknown_policy_arn_does_not_conflict_with_an_exclusive_list() {
+fn iam_attachment_with_an_unknown_policy_arn_does_not_conflict_with_attachments_exclusive() {
     let list = indoc! {r#"
         resource "aws_iam_role_policy_attachments_exclusive" "l" {
           role_name = "ci"
@@ -164,7 +168,7 @@ fn environments(name: &str, arguments: &str) -> String {
 }
 
 #[test]
-fn only_constant_names_are_compared_in_environments_without_variable_files() {
+fn names_that_depend_on_variables_are_not_compared_in_environments_without_tfvars() {
     // The environments of one directory aren't reported as duplicates of each other.
     assert_eq!(findings(&environments("a", r#"name = "p""#), SCOPES), "");
     for (arguments, expected) in [
@@ -193,8 +197,8 @@ fn only_constant_names_are_compared_in_environments_without_variable_files() {
 }
 
 #[test]
-fn copy_with_its_own_workspace_key_prefix_is_reported_as_a_duplicate() {
-    // Gives both stacks the key `k`, and turns their old keys into different prefixes.
+fn stacks_that_differ_only_in_workspace_key_prefix_are_reported_as_duplicates() {
+    // Both backends end up with `key = "k"`, and with the stack's name as `workspace_key_prefix`.
     let files = pair(&[POLICY]).replace("key = ", "key = \"k\"\nworkspace_key_prefix = ");
     assert_eq!(findings(&files, SCOPES), DUPLICATE);
 }
@@ -209,7 +213,7 @@ fn import(to: &str, id: &str) -> String {
 
 /// The import ID reveals the real account, project or subscription behind the label `X`.
 #[test]
-fn imported_object_is_a_duplicate_of_a_resource_with_the_same_scope_label() {
+fn import_duplicates_a_resource_of_the_same_name_in_a_stack_with_the_same_scopes_setting() {
     const GROUP: &str = r#"resource "azurerm_resource_group" "g" { name = "shop" }"#;
     for (block, to, id) in [
         (
@@ -236,13 +240,14 @@ fn imported_object_is_a_duplicate_of_a_resource_with_the_same_scope_label() {
 
 /// Stack `b` has a leftover import from the account of `a`, but is declared to use another account.
 #[test]
-fn copied_import_does_not_merge_scopes_that_are_declared_as_different() {
+fn leftover_import_causes_no_duplicate_if_scopes_puts_the_stacks_in_different_accounts() {
     let other = r#"resource "aws_iam_policy" "o" { name = "other" }"#;
     let import = import("aws_iam_policy.o", "arn:aws:iam::111122223333:policy/other");
     let copy = stack("b", &[POLICY, other, &import]);
+    // The account of `a` is known from its state (with or without a label), or from the settings.
     for (original, scopes) in [
-        (applied("a", &[POLICY], POLICY_ROW), ""),
-        (applied("a", &[POLICY], POLICY_ROW), SCOPES),
+        (applied("a", &[POLICY], POLICY_IN_STATE), ""),
+        (applied("a", &[POLICY], POLICY_IN_STATE), SCOPES),
         (
             stack("a", &[POLICY]),
             r#"scopes = { aws = "111122223333" }"#,
@@ -254,12 +259,12 @@ fn copied_import_does_not_merge_scopes_that_are_declared_as_different() {
 }
 
 #[test]
-fn account_in_the_state_takes_precedence_over_one_in_an_import() {
+fn aws_account_in_the_state_takes_precedence_over_the_account_in_an_import_id() {
     let import = import(
         "aws_iam_policy.p",
         "arn:aws:iam::444455556666:policy/uploads",
     );
-    let files = applied("a", &[POLICY], POLICY_ROW)
+    let files = applied("a", &[POLICY], POLICY_IN_STATE)
         + &stack("b", &[POLICY])
         + &stack("c", &[POLICY, &import]);
     let found = findings(&files, SCOPES);

@@ -60,7 +60,7 @@ fn fix_corrects_the_literal_parts_of_an_expression() {
 }
 
 #[test]
-fn fix_wraps_the_value_in_replace_if_a_variable_or_local_is_at_fault() {
+fn fix_wraps_the_realm_in_replace_if_the_invalid_character_comes_from_a_variable_or_local() {
     for realm in [r#""a/${var.branch}""#, r#""${local.prefix}${var.who}""#] {
         let after = format!(r#"replace({realm}, "/[^A-Za-z0-9._-]/", "-")"#);
         check_action(
@@ -72,8 +72,9 @@ fn fix_wraps_the_value_in_replace_if_a_variable_or_local_is_at_fault() {
 }
 
 #[test]
-fn fix_leaves_a_local_unchanged_if_it_is_also_used_as_a_name() {
-    // The finding is shown at the local, but editing it there would also rename the queue.
+fn fix_edits_the_realm_tag_instead_of_a_local_that_also_names_the_queue() {
+    // Sets `local.prefix` to `"team/${var.who}"`, and adds `name = local.prefix` to the queue. The
+    // finding is shown at the local, but editing it there would also rename the queue.
     let with_shared_local = |realm: &str, cursor: &str| {
         file(realm)
             .replace(r#""team/""#, &format!(r#"{cursor}"team/${{var.who}}""#))
@@ -108,6 +109,7 @@ fn expression_that_may_evaluate_to_a_valid_realm_is_not_reported() {
 
 #[test]
 fn hover_on_a_new_resource_shows_its_realm_or_why_it_is_malformed() {
+    // Hovers over the queue's `resource` line.
     let hover_text =
         |realm| hover(&stack(&file(realm).replace("resource \"", "resource $0\""))).unwrap();
     assert!(hover_text(r#""a/b""#).contains(r#"The realm "a/b" is malformed"#));
