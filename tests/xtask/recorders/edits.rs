@@ -78,6 +78,7 @@ impl Run {
     /// returns the copy. `refresh` is the `-refresh` option for the plan.
     fn plan(&mut self, name: &str, edits: &[Edit], refresh: &str) -> Example {
         let workspace = Example::copy_of(self.applied.root());
+        // `input` is a hash of the edited code, with which the test detects an outdated recording.
         let input = stacks::edit(&workspace, edits);
         let mut options = vec![refresh];
         options.extend(edits.iter().flat_map(|edit| &edit.options));

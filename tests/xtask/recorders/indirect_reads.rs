@@ -2,8 +2,8 @@
 //! changes some outputs, so that a test can compare that with the findings of gantrycd-ls.
 //!
 //! Each line of `indirect_reads.txt` defines one downstream stack, a `Reader`, which uses the
-//! outputs indirectly, for example through `merge`. It is either a Terragrunt unit or a plain
-//! OpenTofu stack.
+//! outputs indirectly, as in `locals { x = merge(ALL, { z = 1 }).vpc }`, where `ALL` stands for the
+//! object with all of `a`'s outputs. A reader is either a Terragrunt unit or a plain OpenTofu stack.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -22,6 +22,7 @@ pub fn record_the_indirect_reads() {
     programs::require(&["terragrunt", "opentofu"]);
     let workspace = Example::empty();
     let apply_upstream = |outputs| {
+        // The "owner" of the outputs is stack `a`.
         write_owner(&workspace, outputs);
         assert!(run(
             &workspace,

@@ -35,7 +35,8 @@ const NO_REFRESH: &str = "-refresh=false";
 /// An emulated AWS account in which the organization's stacks have been applied.
 struct Run {
     cloud: Cloud,
-    /// The workspace in which Terraform and gantrycd-ls run, with the modules installed.
+    /// Runs gantrycd-ls in the *live* workspace, where Terraform runs too and the modules are
+    /// installed. Each edit is made elsewhere, and then copied there.
     live: Checker,
     /// Each stack's state after its latest apply.
     states: States,
@@ -53,8 +54,9 @@ pub fn record_the_organization() {
         let case = run.plan_edit(edit, &workspace::write(&states));
         cases.insert(edit.name.clone(), case);
     }
-    // Some breaking changes only show in the downstream stack's plan after a real apply. Those
-    // applies change some IDs, so they must come after all the plans above.
+    // Some breaking changes only show in the downstream stack's plan after a real apply: the
+    // plan fails, or it empties a list. An edit's `proof` says which to expect. Those applies
+    // change some IDs, so they must come after all the plans above.
     for edit in edits.iter().flatten() {
         if let Some(Proof::Fails { .. } | Proof::Empties { .. }) = edit.proof {
             let plan = run.plan_affected_stack(edit, &workspace::write(&states));
@@ -99,6 +101,7 @@ impl Run {
     /// Stacks that the edit marks `unplanned`, and those whose plan fails, are left out.
     fn plan_edit(&self, edit: &Edit, files: &Example) -> Case {
         println!("{}", edit.name);
+        // `input` lets the tests detect that the edit has changed since it was recorded.
         let input = edit.write(files);
         files.copy_to(self.live.workspace.root());
         let stacks = edit

@@ -2,9 +2,9 @@
 //! that a test can compare that with the predictions of gantrycd-ls.
 //!
 //! The input is a *catalog* for each provider, `azurerm.txt` or `google.txt`. It lists small
-//! stacks, the edits to try on each, and the attributes that the cloud would add. We have no
-//! emulator for these clouds, so nothing is applied, and the prior state is built from plans and
-//! the catalog.
+//! stacks, the edits to try on each, and the attributes that the cloud would add. One edit
+//! changes a network's name from `core` to `shared`, for example. We have no emulator for these
+//! clouds, so nothing is applied, and the prior state is built from plans and the catalog.
 
 use std::collections::BTreeMap;
 

@@ -20,12 +20,14 @@ use crate::tools::provider::organization::{
 
 /// Prints the findings for every edit, and fails if a harmless edit produces a false positive.
 pub fn predict_the_organization() {
+    // Recreate the unedited organization, for which `check` must find nothing.
     let unedited = restore_unedited();
     download_modules(unedited.workspace.root());
     // `check` takes the edited stack (none yet), the saved plans and any further options.
     assert_eq!(unedited.check("", [], &[]), BTreeSet::new());
     let mut false_positives = Vec::new();
-    // Each constant names a file of edits. The findings for harmful edits are only printed.
+    // Each constant names a file of edits. The harmful ones break other stacks (their `victims`),
+    // and their findings are only printed.
     for file in [HARMFUL_INPUTS, HARMFUL_OTHERS, LEGITIMATE] {
         let edits = edit::read(file, &RECORDING.states);
         let results = Vec::from_par_iter(edits.par_iter().map(|edit| {

@@ -38,6 +38,7 @@ pub fn create(cloud: &Cloud, tool: Tool) -> Example {
 
 /// Applies the saved plan for `b`, then plans and refreshes `a` to find out how it was affected.
 pub fn observe_apply(cloud: &Cloud, workspace: &Example) -> Effects {
+    // `managed_objects` maps each resource's address to its object's ARN or ID.
     let [a_before, b_before] =
         ["a", "b"].map(|stack| managed_objects(&read_state(workspace, stack)));
     let log = cloud.attempt(&workspace.path("b"), "apply", &["plan.bin"]);
@@ -52,7 +53,6 @@ pub fn observe_apply(cloud: &Cloud, workspace: &Example) -> Effects {
     let [a_after, b_after] = ["a", "b"].map(|stack| managed_objects(&read_state(workspace, stack)));
 
     let (deleted, updated) = (completed(&log, "delete"), completed(&log, "update"));
-    // Each of the four maps takes a resource address to its object's ARN or ID.
     for (address, object) in &a_before {
         let in_b = b_after.iter().find(|(_, other)| *other == object);
         let was_shared = b_before.get(address) == Some(object);

@@ -120,8 +120,8 @@ pub fn apply_each<T: Send>(test: impl Fn(&AppliedBatch) -> T + Sync) -> Vec<T> {
     pool.build().unwrap().install(|| runs.collect())
 }
 
-/// Lists the batches. They only import the types whose import ID is marked `"evidence": "run"` in
-/// the resource type tables, since these recordings are that evidence.
+/// Lists the batches. The resource type tables of gantrycd-ls mark an import ID with
+/// `"evidence": "run"` if these recordings confirm it, so only the marked types are imported.
 fn list_batches() -> Vec<Batch> {
     let is_confirmed = true;
     let mut types = types_with_evidence(is_confirmed);

@@ -83,13 +83,14 @@ fn find_effects(
     for argument in batch.schemas.list_arguments(resource_type) {
         let path = argument.path;
         let forces_replacement = !REPLACING_ARGUMENTS[resource_type][&path].is_null();
-        // `replaces.json` doesn't cover maps, so assume that any map could force replacement.
+        // That table of arguments that force replacement doesn't cover maps, so assume that any map
+        // could force it.
         let is_read_map = argument.is_map && !is_changed(&resource["change"], &path);
         let is_risky =
             argument.is_secret || !argument.is_required && (forces_replacement || is_read_map);
         let is_written = !follow_path(expressions, &path).is_empty();
         let has_effect = effects.keys().any(|known| is_within(&path, known));
-        // Nearly every type has these two, and they aren't recorded.
+        // These two aren't specific to any type, so leave them out of the recording.
         let is_generic = matches!(&*path, "region" | "tags");
         if is_risky && is_written && !has_effect && !is_generic {
             let effect = if is_changed(change_without_import, &path) {

@@ -1,8 +1,11 @@
 //! Shrinks a randomly generated change on which gantrycd-ls is wrong to a minimal test case.
 //!
-//! A `Recipe` holds the random choices from which a `Case` is generated. Each simpler candidate is
-//! run with the real tools (`record`), and our findings are checked against the result (`judge`). A
-//! case *fails* if the findings violate an invariant, which the code calls a law.
+//! A `Case` is generated from a `Recipe`. Its `choices` pick one alternative (a *part*) for each
+//! piece of the code, such as whether an output is declared or deleted. Its `edits` are the choices
+//! that differ after the change, and its `spellings` are edits that only produce equivalent code.
+//!
+//! Each simpler candidate is run with the real tools (`record`), and our findings are checked
+//! against the result (`judge`). A case *fails* if they violate an invariant, also called a *law*.
 
 use super::laws::{Laws, judge};
 use crate::tools::provider::judge::case::Case;

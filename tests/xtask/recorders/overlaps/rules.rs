@@ -10,8 +10,9 @@
 //! - `readers.tf` (`b`): data sources that read the resources in `parents.tf`.
 //! - `base.tf` (`a`): supporting resources for the others to refer to.
 //!
-//! Resources that conflict have the same name. Up to an optional `__` suffix, that name is the
-//! `group` of the rule being tested, as in `aws_route.routes__default`.
+//! Resources that conflict have the same name, which also says which rule they test. For example,
+//! `aws_route.routes__default` tests the rule for `aws_route` whose `group` is `routes`. The
+//! optional `__` suffix tells apart several tests of one rule.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -39,6 +40,7 @@ pub fn record_the_effects_of_rare_types() {
     record_effects("rare");
 }
 
+/// Covers resources that manage the same object although no shared ID shows it.
 pub fn record_the_effects_of_unnamed_slots() {
     record_effects("unnamed");
 }
@@ -64,6 +66,9 @@ fn record_effects(batch: &'static str) {
     let failed_reads = run.remove_readers();
     let b_plan_without_parents = run.plan("b");
 
+    // Below, `run.record` takes a resource, its role, the observed effect, and the address that
+    // `check` must have reported for that effect.
+    //
     // The resource in `b` either fails to create a slot that `a` has taken, or adopts it. Adoption
     // shows as drift in `a`, once `b` has written its own value or has destroyed the slot.
     for slot in declared(batch, "slots.tf").filter(|slot| in_a.contains_key(slot)) {
@@ -214,7 +219,7 @@ impl Run {
     /// the state.
     fn remove(&mut self, stack: &str, file: &str) -> BTreeSet<String> {
         fs::remove_file(self.workspace.path(&format!("{stack}/{file}"))).unwrap();
-        // This only adds to `reported`, while the removal is still pending.
+        // Check before the apply, so that `reported` includes the findings about this removal.
         self.check(&[]);
         let targets: Vec<_> = declared(self.batch, file)
             .map(|address| format!("-target={address}"))
@@ -251,8 +256,8 @@ impl Run {
     /// as `STACK ADDRESS CODE HARM`, from the JSON fields with those names.
     fn check(&mut self, options: &[&str]) -> BTreeSet<String> {
         let mut errors = check(self.workspace.root(), options);
-        // If a data source's key is only known from the state, the finding is a warning, which
-        // still counts as reported.
+        // If only the state shows which object a data source reads, the finding is just a warning,
+        // but its address still belongs in `reported`.
         let is_read =
             |it: &Json| it["code"] == "breaks-reader" && it.to_string().contains("is read by");
         errors.retain(|it| it["severity"] == "error" || is_read(it));

@@ -4,6 +4,7 @@
 //! A rule's *key* is the arguments that identify an object, such as a secret's namespace and name.
 //! The rule declares that changing any of them forces replacement (`replaces`), that only certain
 //! arguments do (`replaced_by`), or that a change renames the object in place (`renames`).
+//! Accepted differences from a provider are listed with their reasons in `hints.json`.
 
 use std::path::Path;
 
@@ -104,6 +105,7 @@ fn compare_rule(
     file: &ProviderFile,
     rule: &Rule,
 ) -> Result<Vec<Difference>> {
+    // The role, `slot` or `parent`, only serves to identify the rule in messages.
     let (type_name, role) = (planner.configs.type_name, &rule.role);
     let mut differences = Vec::new();
     let mut report = |path: &str, problem: String| {
@@ -155,8 +157,9 @@ fn find_edit(configs: &Configs, path: &str) -> Option<[Json; 2]> {
         let values = [argument.first_value(), argument.last_value()];
         return Some(values.map(|content| configs.build(block, &[(path, content)])));
     }
-    // The provider may derive the attribute from a document, such as a YAML manifest. If so, the
-    // hints supply that document, with `$value` where each of the two made-up `TEXTS` goes.
+    // The provider may derive the attribute from a document, such as a YAML manifest. If so,
+    // `hints.json` supplies that document under `with`. Each configuration replaces the `$value` in
+    // it with one of the two made-up strings in `TEXTS`.
     let (argument, document) = configs.type_hints.with.get(path)?.iter().next()?;
     let document = document.as_str()?;
     Some(

@@ -2,9 +2,9 @@
 //! to plan changes to them.
 //!
 //! A cheap [`Screening`] rules out most arguments. The rest go through the full set of changes in
-//! [`trials`], which yields their [`Traits`]. The *hints* in `hints.json` can skip a type, limit it
-//! to some arguments (`only`), or declare that an argument only sometimes forces replacement
-//! (`may`).
+//! [`trials`], which yields their [`Traits`]. The *hints* in `hints.json` can skip a type
+//! (`unanswered`), limit it to some arguments (`only`), or declare that an argument only sometimes
+//! forces replacement (`may`). The reason for marking an argument `may` is called its *doubt*.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,9 @@
 //! Reads a provider's rules from `src/identity/providers`, keeping only the fields that determine
 //! when an object is replaced. A rule describes how resources of some types can conflict across
-//! stacks. The full format is in `docs/contributing/provider-file-format.md`.
+//! stacks. It identifies the object with *templates*, which say how to build a value from the
+//! resource's attributes: `name|lower` is the name in lowercase, for example.
+//!
+//! The full format is in `docs/contributing/provider-file-format.md`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

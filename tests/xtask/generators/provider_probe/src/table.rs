@@ -39,7 +39,8 @@ pub fn render(
     )
 }
 
-/// Builds one type's entry in the table, leaving out arguments that might hold a secret.
+/// Builds one type's entry in the table, leaving out the arguments that might hold a secret
+/// according to `hints.json`, the probe's manual exceptions.
 pub fn line(type_name: &str, arguments: &Arguments, hints: &Hints) -> Map<String, Json> {
     let mut line = Map::new();
     for (path, traits) in arguments {
@@ -57,15 +58,20 @@ pub fn line(type_name: &str, arguments: &Arguments, hints: &Hints) -> Map<String
 /// `is_added` says whether `hints.json` adds a trait that the probe didn't find.
 fn list_traits(traits: &Traits, is_added: impl Fn(&str) -> bool) -> Json {
     let words = [
+        // Only some new values force replacement.
         ("may", traits.doubt.is_some()),
+        // The provider chooses the value if it is omitted.
         ("computed", traits.is_computed),
+        // The argument is a boolean, or a list.
         ("switch", traits.kind.scalar == Scalar::Switch),
         ("list", traits.kind.is_list),
+        // These four name further changes that force replacement.
         ("unknown", traits.replaces_if_unknown),
         ("removed", traits.replaces_if_removed),
         ("new_block", traits.replaces_in_new_block),
         ("lost_element", traits.replaces_if_element_is_lost),
-        // The probe can't detect these two, so they only come from `hints.json`.
+        // The probe can't detect these two, so they only come from `hints.json`: some kinds of
+        // object ignore the argument, or the provider adds an element of its own to the list.
         ("ignorable", false),
         ("extended", false),
     ];

@@ -4,6 +4,9 @@
 //! A table maps each type's arguments to a list of *traits*. An empty list means that any change
 //! forces replacement, `may` that only some do, and `removed` or `unknown` that removing the
 //! argument or making it unknown does too. `hints.json` holds the probe's manual exceptions.
+//!
+//! The probe also lists where older provider versions differ from the *pinned* one that the table
+//! describes, and checks what the rules in `src/identity/providers` say about replacement.
 
 use std::path::PathBuf;
 use std::{env, fs};
@@ -47,7 +50,7 @@ fn programs() -> PathBuf {
 }
 
 #[test]
-fn committed_aws_table_matches_the_real_provider_for_sample_types() {
+fn committed_table_of_replacement_arguments_matches_the_real_aws_provider_for_sample_types() {
     let (hints, table) = (Hints::read().unwrap(), read_table("aws"));
     let package = pinned_aws_package();
     assert_eq!(table["version"], package.version);
@@ -58,7 +61,7 @@ fn committed_aws_table_matches_the_real_provider_for_sample_types() {
         let committed = &table["types"][type_name];
         let mut arguments = probe::probe(&mut provider, type_name, &hints).unwrap();
         // The generator also compares defaults with the previous major version, which CI doesn't
-        // install. That step can only clear this trait, so take its result from the table.
+        // install. That step can only clear `removed`, so take its result from the table.
         for (path, traits) in &mut arguments {
             let committed_traits = committed[path].as_array();
             traits.replaces_if_removed &=
@@ -70,7 +73,7 @@ fn committed_aws_table_matches_the_real_provider_for_sample_types() {
 }
 
 #[test]
-fn known_resource_type_that_was_not_probed_needs_a_reason_in_the_hints() {
+fn supported_resource_type_that_could_not_be_probed_is_an_error_unless_hints_json_says_why() {
     let hints = Hints::read().unwrap();
     for provider in PROVIDERS {
         let table = read_table(provider);
@@ -86,7 +89,7 @@ fn known_resource_type_that_was_not_probed_needs_a_reason_in_the_hints() {
 }
 
 #[test]
-fn version_table_only_lists_arguments_that_differ_between_versions() {
+fn per_version_replacement_table_only_lists_arguments_that_differ_in_older_providers() {
     // Builds one version's result. `line` holds the arguments that force replacement, and `tried`
     // holds others that were probed and don't. An argument in neither doesn't exist in that
     // version.
@@ -121,7 +124,7 @@ fn version_table_only_lists_arguments_that_differ_between_versions() {
 }
 
 #[test]
-fn secret_patterns_match_secrets_and_documents_but_not_ids_or_names() {
+fn password_script_and_policy_arguments_are_treated_as_secret_but_ids_and_names_are_not() {
     let secrets = Hints::read().unwrap().secrets;
     // Scripts and documents are treated as secrets too, because they can contain one.
     for path in [
@@ -151,8 +154,9 @@ fn replacement_rule_that_contradicts_the_real_provider_is_reported() {
     // new key `renames` the object. In reality, changing a queue's `name` forces replacement, but
     // changing `delay_seconds` doesn't.
     //
-    // Those are the only two configurable arguments in this key. The rest is template syntax, which
-    // the comparison must see past.
+    // Those are the only two configurable arguments in this key. The comparison must ignore the
+    // rest: the constant `=queue`, the filter `|lower`, the server's `@endpoint` and the read-only
+    // `arn`.
     let key = ["=queue", "name|lower, @endpoint", "delay_seconds + arn"];
     // Each case is a rule, and the argument or flag that the provider should contradict, if any.
     for (mut rule, expected) in [
@@ -170,7 +174,8 @@ fn replacement_rule_that_contradicts_the_real_provider_is_reported() {
             json!({ "key": ["id"], "replaced_by": ["delay_seconds"] }),
             Some("delay_seconds"),
         ),
-        // So are the arguments in the rule's scope, which is defined below as `name`.
+        // So are the arguments in the rule's scope, which says where a key is unique. The scope
+        // `named` is defined below, and consists of `name`.
         (json!({ "key": [], "scope": "named" }), Some("name")),
         // `renames` is only correct if some part of the key can change in place.
         (json!({ "key": ["delay_seconds"], "renames": true }), None),
@@ -190,7 +195,7 @@ fn replacement_rule_that_contradicts_the_real_provider_is_reported() {
 }
 
 #[test]
-fn rule_check_reports_unexplained_differences_and_unused_exceptions() {
+fn mismatch_between_rule_and_provider_needs_an_exception_and_an_unused_exception_is_an_error() {
     // An exception allows a rule to differ from the real provider for the matching arguments.
     let exceptions = json!([{ "arguments": "^vault_mount\\.path$", "because": "a test" }]);
     let exceptions: Vec<_> = serde_json::from_value(exceptions).unwrap();

@@ -4,6 +4,10 @@
 //! The argument is assumed to always force replacement until a trial raises a *doubt*, in which
 //! case `replaces.json` marks it `may`. An [`Outcome`] is `Some(true)` for a replacement,
 //! `Some(false)` for a plan without one, and `None` if the provider rejects the change.
+//!
+//! The trials draw on the argument's sample values, such as an enum's members or the made-up
+//! strings in `TEXTS`. A *written* value is in the configuration, and a *recorded* one in the
+//! state.
 
 use anyhow::Result;
 use serde::{Deserialize, Serialize};
@@ -282,6 +286,8 @@ impl Trials<'_, '_> {
             return Ok(());
         }
         let configs = &self.planner.configs;
+        // `hints.json` lists known pairs of spellings. `wrap` puts one in a list if the argument
+        // takes a list.
         let spellings = configs.hints.spellings.iter();
         let spellings = spellings.filter(|it| it.arguments.matches(configs.type_name, self.path));
         let mut pairs = Vec::from_iter(spellings.map(|it| (it.recorded.clone(), &*it.written)));

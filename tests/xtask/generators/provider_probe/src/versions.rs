@@ -158,7 +158,7 @@ pub fn find_differences(
         else {
             continue;
         };
-        // The hints supply the effects in versions that we can't install.
+        // `hints.json` supplies the effects in versions that we can't install.
         let mut effects = BTreeMap::from_iter(hints.effects_by_version(type_name, path));
         for answer in answers() {
             if let Some(effect) = answer.find_effect(path, newest_traits) {
@@ -168,11 +168,11 @@ pub fn find_differences(
         let do_all_agree = effects
             .values()
             .all(|it| Some(it) == effects.values().next());
-        let mut facts = Vec::new();
+        let mut entry_traits = Vec::new();
         if !pinned.line.contains_key(path) {
             // `replaces.json` has no traits for this argument, so include them here. If the
             // versions disagree, `may` is recorded per version instead.
-            facts.extend(
+            entry_traits.extend(
                 newest_traits
                     .iter()
                     .filter(|it| do_all_agree || **it != "may")
@@ -182,9 +182,9 @@ pub fn find_differences(
             continue;
         }
         if !do_all_agree {
-            facts.push(json!({ "versions": effects }));
+            entry_traits.push(json!({ "versions": effects }));
         }
-        differences.insert(path.clone(), Json::Array(facts));
+        differences.insert(path.clone(), Json::Array(entry_traits));
     }
     differences
 }
@@ -194,20 +194,20 @@ impl TypeAnswer {
     /// `newest_traits` come from the newest version that lists the argument, and are the ones that
     /// gantrycd-ls uses.
     fn find_effect(&self, path: &str, newest_traits: &[Json]) -> Option<Effect> {
-        let Some(facts) = self.line.get(path).and_then(Json::as_array) else {
+        let Some(entry_traits) = self.line.get(path).and_then(Json::as_array) else {
             return self.tried.contains(path).then_some(Effect::Never);
         };
         // If the default differs, an argument that was never set would look as if it was removed.
         // The default is given by either a `{"default": …}` object or `computed`.
-        let default_traits = |facts: &[Json]| {
-            let facts = facts
+        let default_traits = |entry_traits: &[Json]| {
+            let entry_traits = entry_traits
                 .iter()
                 .filter(|it| it.is_object() || **it == "computed");
-            Vec::from_iter(facts.cloned())
+            Vec::from_iter(entry_traits.cloned())
         };
         let has_other_default = newest_traits.contains(&json!("removed"))
-            && default_traits(facts) != default_traits(newest_traits);
-        if facts.contains(&json!("may")) || has_other_default {
+            && default_traits(entry_traits) != default_traits(newest_traits);
+        if entry_traits.contains(&json!("may")) || has_other_default {
             return Some(Effect::May);
         }
         Some(Effect::Replaces)

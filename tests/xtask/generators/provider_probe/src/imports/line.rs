@@ -1,8 +1,12 @@
 //! Builds a resource type's entry in `imports.json`, which has one line per type.
 //!
 //! The entry lists the arguments that an import leaves *unread* (missing from the state), if the
-//! next apply would therefore replace the object or overwrite a secret. [`Evidence`] names the
-//! suspects, and a *trial* plan with the real provider shows the damage that each would do.
+//! next apply would therefore replace the object or overwrite a secret. This takes two steps:
+//!
+//! 1. [`Evidence`] raises a [`Suspicion`] for each argument that is probably unread. It draws on
+//!    the provider's source and tests, on recordings of real imports (*runs*), and on the manual
+//!    corrections in `import_hints.json` (*hints*).
+//! 2. A *trial* plan with the real provider shows what damage each suspected argument would do.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -68,6 +72,7 @@ pub fn is_default<T: Default + PartialEq>(value: &T) -> bool {
     *value == T::default()
 }
 
+/// Walks one type's schema, and collects its arguments in a [`Line`].
 pub struct LineBuilder<'a, 'planner> {
     evidence: &'a Evidence<'a>,
     planner: Planner<'planner>,
@@ -75,7 +80,7 @@ pub struct LineBuilder<'a, 'planner> {
     replacing: &'a Json,
     /// Whether the planner has already searched for a minimal configuration that the provider
     /// accepts. Only types that need a trial pay for that search.
-    has_seed: bool,
+    has_minimal_config: bool,
     line: Line,
 }
 
@@ -89,7 +94,7 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
             evidence,
             planner,
             replacing,
-            has_seed: false,
+            has_minimal_config: false,
             line: Line::default(),
         };
         builder.line.run = evidence.runs.is_some();
@@ -188,8 +193,8 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
         recorded: &Json,
         with: Option<&str>,
     ) -> Result<trial::Trial> {
-        if !self.has_seed {
-            self.has_seed = true;
+        if !self.has_minimal_config {
+            self.has_minimal_config = true;
             self.planner.read_demands("")?;
             self.planner.complete_seed()?;
         }
@@ -206,8 +211,8 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
         let hint = evidence.hints.find_unread(type_name, path);
         let with = hint.and_then(|it| it.with.clone());
         let trial = self.run_trial(path, &suspicion.recorded, with.as_deref())?;
-        let has_run = |result| evidence.runs(path).iter().any(|it| it.result == result);
-        let is_version = evidence.is_write_only_version(path);
+        let any_run_shows = |result| evidence.runs(path).iter().any(|it| it.result == result);
+        let versions_write_only_secret = evidence.is_write_only_version(path);
         // `ignore_changes` can't address something inside a block that is missing from the state.
         let mut ignore = ignore_entry(evidence.schema, path).filter(|_| !lacks_block);
         // A mere suspicion about a password doesn't justify ignoring the rest of its block.
@@ -222,17 +227,20 @@ impl<'a, 'planner> LineBuilder<'a, 'planner> {
         }
         // The provider rejected every trial plan, so only the other evidence is left.
         let is_refused = trial.replaces.is_none();
-        let (effect, is_proven) = if trial.replaces == Some(true) || has_run(RunResult::Replaces) {
-            ("replaces", true)
-        } else if is_version || hint.is_some_and(|it| it.overwrites) {
-            ("overwrites", !is_password)
-        } else if is_password || has_run(RunResult::Overwrites) {
-            ("overwrites", false)
-        } else if is_refused && (hint.is_some() || self.replacing.get(path).is_some()) {
-            ("replaces", false)
-        } else {
-            return Ok(false);
-        };
+        // Changing a write-only argument's version sends the secret again. Without a conclusive
+        // trial or run, a hint or an entry in `replaces.json` still suggests a replacement.
+        let (effect, is_proven) =
+            if trial.replaces == Some(true) || any_run_shows(RunResult::Replaces) {
+                ("replaces", true)
+            } else if versions_write_only_secret || hint.is_some_and(|it| it.overwrites) {
+                ("overwrites", !is_password)
+            } else if is_password || any_run_shows(RunResult::Overwrites) {
+                ("overwrites", false)
+            } else if is_refused && (hint.is_some() || self.replacing.get(path).is_some()) {
+                ("replaces", false)
+            } else {
+                return Ok(false);
+            };
         let is_replacing = effect == "replaces";
         let is_omitted_in_run = evidence.harmful_runs(path).any(|it| it.written.is_null());
         // Keep the values that are harmless according to the trial or the hint, unless a recorded

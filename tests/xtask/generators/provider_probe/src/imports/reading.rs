@@ -4,6 +4,9 @@
 //! An import runs the type's importer and then its Read function. These write to the state with
 //! `d.Set("name", value)`, and look up the prior state with `d.Get("name")`. [`ImportCode::find`]
 //! collects such calls line by line, and [`ImportCode::reading`] classifies an argument from them.
+//!
+//! Azure's *typed resources* fill in a struct instead of calling `d.Set`, so assignments to its
+//! fields are collected too.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -208,7 +211,8 @@ impl ImportCode {
         }
         let in_loop = self.nested.get(name).filter(|_| self.has_dynamic_set);
         let Some(expressions) = assignments.get(name).or(in_loop) else {
-            // If no sibling is assigned either, another package may be populating the whole block.
+            // The argument is never assigned. If none of its siblings is either, code in another
+            // package may be populating the whole block.
             let is_followed = siblings.iter().any(|it| assignments.contains_key(*it));
             return match is_followed && self.declared.contains(name) {
                 true => Reading::Never,

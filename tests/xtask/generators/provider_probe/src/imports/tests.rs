@@ -1,4 +1,6 @@
-//! Tests the analysis that reads a provider's Go source to find out which arguments an import sets.
+//! Tests how we learn about `terraform import` from a provider's repository. Its Go source and
+//! acceptance tests show which arguments an import sets, and its changelog shows since when a type
+//! can be imported.
 //!
 //! The fixtures imitate the AWS and Azure providers, with made-up types for a shop that has a
 //! nested `till` block. In Go, `d.Set` writes an argument to the state, `d.Get` looks it up in the
@@ -56,7 +58,8 @@ func flattenPin(d *schema.ResourceData) any {
 }
 "#;
 
-/// One of Azure's typed resources, which populates a model struct.
+/// An Azure resource in the "typed" style, which fills in a struct instead of calling `d.Set`. The
+/// `tfschema` tags name each field's argument.
 const TYPED_RESOURCE: &str = r#"package shop
 type Model struct {
 	Size    int    `tfschema:"size"`
@@ -84,7 +87,10 @@ func (r Shop) Read() sdk.ResourceFunc {
 }
 "#;
 
-/// Acceptance tests with three kinds of import step: a literal, a helper function and Azure's
+/// A provider's acceptance tests. An *import step* imports what the preceding `Config` step
+/// created, and *verifies* that the arguments are the same, except for those it lists as *skipped*.
+///
+/// There are three kinds of import step here: a literal, a helper function and Azure's
 /// `data.ImportStep`. No import follows the step of `TestShop` that sets `origin`.
 const ACCEPTANCE_TESTS: &str = r#"package shop
 func TestShop(t *testing.T) {
@@ -169,7 +175,7 @@ fn import_code(type_name: &str, text: &str) -> Option<ImportCode> {
 }
 
 #[test]
-fn arguments_are_classified_by_how_the_importer_and_read_function_set_them() {
+fn go_source_analysis_tells_whether_an_import_reads_each_argument_from_the_cloud() {
     let code = import_code("aws_shop", SDK_RESOURCE).unwrap();
     // `size` and `count` are assigned, which shows that the analysis found the code for the top
     // level and for `till`. Only then can it conclude that another argument there is never set.
@@ -202,12 +208,13 @@ fn arguments_are_classified_by_how_the_importer_and_read_function_set_them() {
 
 #[test]
 fn resource_type_without_an_importer_is_not_analyzed() {
+    // Rename the `Importer` field, which leaves the resource without an importer.
     let text = SDK_RESOURCE.replace("Importer:", "Exists:");
     assert!(import_code("aws_shop", &text).is_none());
 }
 
 #[test]
-fn model_fields_of_a_typed_azure_resource_are_mapped_to_arguments() {
+fn go_source_analysis_finds_arguments_that_an_azure_import_sets_through_struct_fields() {
     let code = import_code("azurerm_shop", TYPED_RESOURCE).unwrap();
     // `Read` sets `size` from the response and `partner` from the prior state. Only `Create` sets
     // `origin`.
@@ -217,7 +224,7 @@ fn model_fields_of_a_typed_azure_resource_are_mapped_to_arguments() {
 }
 
 #[test]
-fn skipped_and_verified_arguments_are_collected_from_acceptance_tests() {
+fn provider_acceptance_tests_are_parsed_for_the_arguments_they_skip_or_compare_after_import() {
     let files = files("shop_test.go", ACCEPTANCE_TESTS);
     let types = acceptance::read(&GoPackage::new(&files));
     let paths = |list: &str| BTreeSet::from_iter(list.split(' ').map(str::to_owned));
@@ -253,6 +260,6 @@ fn version_that_added_import_support_is_read_from_the_changelog() {
         json!(versions),
         json!({ "aws_shop": "5.10.0", "aws_till": "4.0.0" })
     );
-    // Only a version after 4.0.0, the oldest that the tables cover, is worth listing.
+    // gantrycd-ls has no data on AWS providers before 4.0.0, so only later versions are listed.
     assert!(is_recent("aws", "5.10.0") && !is_recent("aws", "4.0.0"));
 }

@@ -24,7 +24,8 @@ pub struct Trial {
 }
 
 /// Tries several values for the argument or block at `path`, against a state in which it has the
-/// value `recorded`. `with` names a boolean to enable in both the configuration and the state.
+/// value `recorded`. If the argument only forces replacement while some boolean argument is
+/// enabled, `with` names that boolean, which is then set in both the configuration and the state.
 pub fn run(
     planner: &mut Planner,
     path: &str,
