@@ -3,7 +3,7 @@
 //!
 //! Each line of `indirect_reads.txt` defines one downstream stack, a `Reader`, which uses the
 //! outputs indirectly, as in `locals { x = merge(ALL, { z = 1 }).vpc }`, where `ALL` stands for the
-//! object with all of `a`'s outputs. A reader is either a Terragrunt unit or a plain OpenTofu stack.
+//! object with all of `a`'s outputs. A reader is a Terragrunt unit or a plain OpenTofu stack.
 
 use std::collections::BTreeMap;
 use std::process::Command;
