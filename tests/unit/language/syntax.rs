@@ -252,7 +252,7 @@ const TABLE: &[(&str, &str)] = &[
 ];
 
 #[test]
-fn every_rule_of_the_grammar_is_parsed() {
+fn every_kind_of_expression_is_parsed_into_the_expected_tree() {
     for (text, expected) in TABLE {
         let tree = tree_of_a(&format!("a = {text}\n"));
         assert_eq!(tree.as_deref(), Ok(*expected), "{text}");
@@ -396,7 +396,8 @@ fn a_syntax_error_affects_only_its_own_expression() {
             "a = {\n  x = 1\n  y =\n  z = 2 3\n  v\n  w = 4\n }\n b = 1\n",
             "a = {x=1.0 y=UNREADABLE z=UNREADABLE v=UNREADABLE w=4.0}\nb = 1.0\n",
         ),
-        // If a bracket is never closed, the indentation shows where it should have been.
+        // If a bracket is never closed, the indentation shows where it should have been. In an
+        // object, the error shows up as the extra entry `UNREADABLE=UNREADABLE`.
         (
             "a = {\n  x = 1\n b = 1\n",
             "a = {x=1.0 UNREADABLE=UNREADABLE}\nb = 1.0\n",

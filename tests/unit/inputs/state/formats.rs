@@ -194,8 +194,9 @@ fn full_plan() -> Value {
     })
 }
 
-/// Returns a cached state that records identities instead of attributes: a bucket with an identity,
-/// a queue without one, and a data source with the identity of the object that it looks up.
+/// Returns a cached state that records identities instead of attributes. The bucket has an ID and a
+/// realm, the queue gives its reason for having no identity (`no_identity`), and the data source
+/// has the identity of the object that it reads (`looks_up`).
 fn full_inventory() -> Value {
     let no_identity = json!({"reason": "unanchored-arn", "detail": "it names no resource"});
     json!({
@@ -239,8 +240,9 @@ impl Random {
     }
 }
 
+/// Each case is a file, and either the error or its format and number of resource instances.
 #[test]
-fn sample_files_yield_the_expected_format_and_row_count_or_error() {
+fn sample_state_files_are_read_or_rejected_as_expected() {
     let expected = [
         (
             "backend-record-v3.tfstate",
@@ -360,7 +362,7 @@ fn show_json_yields_the_resource_instances_of_every_nested_module() {
 }
 
 #[test]
-fn cached_state_yields_its_name_and_recorded_identities() {
+fn cached_state_yields_its_stack_name_and_recorded_identities() {
     let read = state(&full_inventory());
     assert_eq!(read.format, StateFormat::Inventory);
     assert_eq!(
@@ -494,7 +496,7 @@ fn shuffled(json: &Value, random: &mut Random) -> String {
 }
 
 #[test]
-fn the_order_of_keys_does_not_matter() {
+fn the_order_of_json_keys_does_not_matter() {
     let mut random = Random(4);
     for json in all_formats() {
         let expected = format!("{:?}", state(&json));
@@ -507,6 +509,7 @@ fn the_order_of_keys_does_not_matter() {
 
 #[test]
 fn last_duplicate_json_key_wins() {
+    // Keys are repeated at every level, from `version` down to the identity tag.
     let json = formatdoc! {r#"
         {{"version": 1, "resources": [{{}}], "resources": [{{
             "mode": "data", "mode": "managed", "type": "x", "type": "a_b", "name": "c",
@@ -583,6 +586,7 @@ fn index_key_must_be_null_an_integer_or_a_string() {
         (r#""0""#, Some(r#"aws_s3_bucket.b["0"]"#)),
         (r#""""#, Some(r#"aws_s3_bucket.b[""]"#)),
         (r#""a\"b\u00e9""#, Some(r#"aws_s3_bucket.b["a\"bé"]"#)),
+        // Fractions, integers that are too large, and other types.
         ("1.5", None),
         ("1e300", None),
         ("18446744073709551615", None),
@@ -648,9 +652,9 @@ fn tags_are_read_only_from_a_map_with_primitive_values() {
 }
 
 /// A null shows that the provider writes out unset attributes, so any that are missing aren't in
-/// its schema.
+/// its schema. Each case is the attributes of an instance, and whether they prove this.
 #[test]
-fn null_attribute_marks_the_attribute_list_as_complete() {
+fn null_attribute_shows_that_the_provider_wrote_out_every_attribute() {
     for (attributes, complete) in [
         // Nulls prove nothing if the tags are null too.
         (
@@ -851,7 +855,7 @@ fn values_marked_sensitive_in_show_json_are_redacted() {
 }
 
 #[test]
-fn invalid_entries_do_not_affect_the_others() {
+fn invalid_resources_and_modules_are_skipped_and_the_rest_is_read() {
     let good = bucket(json!({}));
     let with = |key: &str, value: Value| {
         let mut resource = good.clone();
@@ -977,7 +981,7 @@ fn a_stream_is_refused_at_its_first_syntax_error() {
 }
 
 #[test]
-fn unsupported_formats_have_a_clear_error() {
+fn unsupported_or_invalid_state_files_have_a_clear_error() {
     let not_a_state = FileFault::NotAState.to_string();
     let (malformed, not_an_object) = (
         FileFault::Malformed.to_string(),

@@ -1,7 +1,10 @@
-//! Tests for writing cached state (called an inventory in the code) and reading it back. For each
-//! resource instance, or row, it stores the attributes that determine the instance's identity,
-//! along with a *verdict*: that identity, or the reason why there is none. A reader normally
-//! recomputes the identity from the attributes, and only uses the verdict if they are missing.
+//! Tests for writing cached state (called an inventory in the code) and reading it back, and for
+//! reading Terraform's state from a stream.
+//!
+//! Cached state has an entry for each resource instance, or *row*. The entry stores the attributes
+//! that determine the instance's identity, along with a *verdict*: that identity, or the reason why
+//! there is none. A reader normally recomputes the identity from the attributes, and only uses the
+//! verdict if they are missing.
 
 use std::time::{Duration, UNIX_EPOCH};
 
@@ -110,7 +113,7 @@ fn ignore_comments_are_stored_in_cached_state() {
 }
 
 #[test]
-fn stored_identity_is_used_if_an_entry_has_no_attributes() {
+fn cached_resource_without_attributes_falls_back_on_its_stored_identity() {
     let state = read(STATE.as_bytes()).unwrap();
     let mut inventory: serde_json::Value =
         serde_json::from_slice(&inventory_bytes(&state, &[])).unwrap();
@@ -132,7 +135,7 @@ fn stored_identity_is_used_if_an_entry_has_no_attributes() {
 }
 
 #[test]
-fn entry_with_a_field_of_the_wrong_type_is_skipped() {
+fn cached_resource_with_a_field_of_the_wrong_type_is_skipped() {
     // Returns 1 if an entry with these fields is read, or 0 if it is skipped.
     let rows_read = |fields: &str| {
         let text =
@@ -154,7 +157,7 @@ fn entry_with_a_field_of_the_wrong_type_is_skipped() {
 }
 
 #[test]
-fn reading_from_a_stream_matches_reading_from_a_file() {
+fn state_read_from_a_stream_matches_state_read_from_a_file() {
     let read_both = |text: &[u8]| {
         let (stream, file) = (read_stream(text), read(text));
         (
@@ -162,6 +165,7 @@ fn reading_from_a_stream_matches_reading_from_a_file() {
             file.map(|it| format!("{it:?}")),
         )
     };
+    // `STATE` with an extra field that holds a 200 KB string.
     let long = format!(r#""serial": 7, "x": "{}""#, "y".repeat(200_000));
     let long = STATE.replace("\"serial\": 7", &long);
     for text in [
@@ -190,15 +194,18 @@ fn reading_from_a_stream_matches_reading_from_a_file() {
     );
 }
 
-/// The header is the first line of a cached state. If its digest is already known, the rest of the
-/// file isn't read. Truncating the file breaks the checksum, and so shows whether it was verified.
+/// `read_again` takes a cached state and, optionally, the digest of its first line (the header)
+/// from an earlier read. If the digest still matches, the rest of the file isn't read. Truncating
+/// the file breaks its checksum, and so shows whether the checksum was verified.
 #[test]
-fn checksum_is_skipped_only_if_the_header_was_seen_before() {
+fn checksum_of_cached_state_is_verified_unless_its_first_line_is_unchanged() {
     let seen = inventory_bytes(&read(STATE.as_bytes()).unwrap(), &[]);
     let seen_digest = InventoryHeader::read(&seen).unwrap().state.header_digest;
     let unseen = inventory_bytes(&State::absent(), &[]);
     let is_accepted = |json: &[u8], digest| InventoryHeader::read_again(json, digest).is_some();
+    // An intact file is accepted without a digest, or with the digest of another file.
     assert!(is_accepted(&seen, None) && is_accepted(&unseen, seen_digest));
+    // A truncated file is only accepted with its own digest.
     let truncated = |json: &[u8]| json[..json.len() - 1].to_vec();
     assert!(is_accepted(&truncated(&seen), seen_digest));
     assert!(!is_accepted(&truncated(&seen), None));

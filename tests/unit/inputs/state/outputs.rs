@@ -32,12 +32,14 @@ fn state_with(outputs: Json) -> State {
 }
 
 /// Rebuilds an output's value from its shape, with unknowns for the parts that weren't kept.
+/// Returns `None` if the output has no shape.
 fn output(state: &State, name: &str) -> Option<Value> {
     let keeps_sets = true;
     let outputs = state.output_shapes.to_value(&state.rows, keeps_sets);
     outputs.entry_value(name).cloned()
 }
 
+/// Each case is the value of an output, and whether it is still known after reading the state.
 #[test]
 fn output_string_is_kept_only_if_it_is_a_resource_id_or_name() {
     for (text, is_known) in [
@@ -78,13 +80,14 @@ fn only_the_name_of_a_sensitive_output_is_kept() {
 }
 
 #[test]
-fn stored_shapes_round_trip_without_revealing_keys_or_values() {
+fn structure_of_an_output_is_cached_without_revealing_its_keys_or_values() {
     let value = json!({ "alice@example.com": {
         "password": "hunter2", "pin": 987654321, "on": true, "none": null,
         "ids": ["logs", "pcx-0123456789abcdef0"],
     }});
     let ty = json!(["map", ["object", { "ids": ["set", "string"] }]]);
     let state = state_with(json!({ "x": { "value": value, "type": ty } }));
+    // Shapes are stored in two encodings, JSON and binary. Neither may leak anything.
     let json = state.output_shapes.to_json(state.rows.unpack_all());
     let bytes = binary::encode(&state).unwrap();
     for text in ["example.com", "password", "hunter2", "987654321"] {
@@ -93,6 +96,7 @@ fn stored_shapes_round_trip_without_revealing_keys_or_values() {
     }
     // Even a resource name is stored as a reference rather than as text.
     assert!(!json.to_string().contains("logs"));
+    // Both encodings decode to the original shapes.
     let shapes = &state.output_shapes;
     assert_eq!(
         OutputShapes::from_json(&json, state.rows.unpack_all().iter().map(|it| &it.row)),
@@ -109,7 +113,7 @@ fn stored_shapes_round_trip_without_revealing_keys_or_values() {
 }
 
 #[test]
-fn output_is_unknown_if_its_cached_shape_is_corrupt() {
+fn output_is_unknown_if_its_entry_in_cached_state_is_corrupt() {
     let state = state_with(json!({}));
     for shape in [
         // Values that describe no shape.
@@ -136,13 +140,14 @@ fn output_is_unknown_if_its_cached_shape_is_corrupt() {
 }
 
 #[test]
-fn a_huge_or_deep_output_leaves_the_others_known() {
+fn huge_or_deeply_nested_output_does_not_affect_other_outputs() {
     let deep = format!("{}{}", "[".repeat(500), "]".repeat(500));
     let huge = Json::from(vec![0; 20_000]);
     let state = formatdoc! {r#"
         {{"version": 4, "outputs": {{"deep": {{"value": {deep}}}, "huge": {{"value": {huge}}},
             "small": {{"value": [1]}}}}}}"#};
     let state = read(state.as_bytes()).unwrap();
+    // The huge output is dropped, but the small one after it is kept.
     assert!(output(&state, "huge").is_none());
     assert_eq!(output(&state, "small").unwrap().elements().len(), 1);
     // The deep value is cut short, so that the JSON parser can read the stored shapes back.
@@ -154,7 +159,7 @@ fn a_huge_or_deep_output_leaves_the_others_known() {
 }
 
 #[test]
-fn invalid_utf8_and_out_of_range_numbers_are_unknown() {
+fn invalid_utf8_and_out_of_range_numbers_in_an_output_are_read_as_unknown() {
     let state =
         b"{\"version\": 4, \"outputs\": {\"x\": {\"value\": [\"\xe9\", 1e999, {\"\xe9\": 1}]}}}";
     let value = output(&read(state).unwrap(), "x").unwrap();
@@ -162,7 +167,7 @@ fn invalid_utf8_and_out_of_range_numbers_are_unknown() {
 }
 
 #[test]
-fn planned_output_keeps_its_shape_unless_it_is_sensitive() {
+fn structure_of_a_planned_output_is_kept_unless_it_is_sensitive() {
     let change = |is_sensitive: bool| {
         json!({
             "actions": ["update"],
@@ -233,6 +238,6 @@ fn output_names_are_unknown_if_the_file_does_not_list_them_reliably() {
 
 /// These hashes are stored in cached state, which later releases must be able to read.
 #[test]
-fn the_hash_of_a_key_never_changes() {
+fn hash_of_a_map_key_in_cached_outputs_is_stable_across_releases() {
     assert_eq!(KeyHash::new("name").to_string(), "a8ff84c12d48cfa6");
 }

@@ -33,8 +33,8 @@ enum Bytes {
     Corrupt,
 }
 
-/// Packs `state(packed_name)`. Reading its file again returns `state(name_in_file)`, so different
-/// names simulate a file that has changed since.
+/// Returns `state(packed_name)` in packed form. If it falls back on its state file, it finds
+/// `state(name_in_file)`, so two different names simulate a file that has changed since packing.
 fn pack(packed_name: &str, name_in_file: &'static str, condition: Bytes) -> State {
     let store = |mut bytes: Vec<u8>| {
         if condition == Bytes::Corrupt {
@@ -48,7 +48,7 @@ fn pack(packed_name: &str, name_in_file: &'static str, condition: Bytes) -> Stat
 }
 
 #[test]
-fn one_row_is_unpacked_without_the_others() {
+fn one_resource_instance_is_decoded_without_decoding_the_others() {
     // The file differs, so the rows can only match if they come from the packed bytes.
     let (expected, packed) = (state("a"), pack("a", "b", Bytes::Intact));
     for (position, row) in expected.rows.unpack_all().iter().enumerate() {
@@ -62,14 +62,14 @@ fn one_row_is_unpacked_without_the_others() {
 }
 
 #[test]
-fn unpacking_a_temporary_copy_leaves_the_original_rows_packed() {
+fn decoding_a_temporary_copy_of_the_state_leaves_the_original_encoded() {
     let rows = pack("a", "a", Bytes::Intact).rows;
     assert_eq!(rows.temporary().unpack_all().iter().count(), ROW_COUNT);
     assert_eq!(rows.unpacked_count(), 0);
 }
 
 #[test]
-fn corrupt_rows_are_reread_from_the_state_file_unless_it_has_changed() {
+fn corrupt_binary_encoding_falls_back_on_the_state_file_unless_that_has_changed() {
     let last_row = |state: State| format!("{:?}", state.rows.get(ROW_COUNT - 1));
     assert_eq!(
         last_row(pack("a", "a", Bytes::Corrupt)),

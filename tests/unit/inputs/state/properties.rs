@@ -6,7 +6,7 @@ use gantrycd_inputs::state::read;
 use serde_json::json;
 
 #[test]
-fn lookup_hashes_are_dropped_if_the_tags_are_sensitive() {
+fn resource_with_sensitive_tags_keeps_no_hashes_for_matching_data_sources() {
     // Marks one attribute as sensitive, and returns the number of hashes that are kept.
     let hash_count = |marked: &str| {
         let instance = json!({
@@ -21,7 +21,7 @@ fn lookup_hashes_are_dropped_if_the_tags_are_sensitive() {
         let subnet = &state.rows.unpack_all()[0].row;
         subnet.attributes.properties.as_ref().map(|it| it.len())
     };
-    // There is one hash for `vpc_id`, even though it is sensitive, and one for the tag.
+    // Marking `vpc_id` drops nothing: there is one hash for it, and one for the `Owner` tag.
     assert_eq!(hash_count("vpc_id"), Some(2));
     // Sensitive tags drop all of the hashes.
     assert_eq!(hash_count("tags"), None);

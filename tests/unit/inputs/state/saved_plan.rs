@@ -88,6 +88,7 @@ fn formatting_encoding_and_chunk_size_do_not_affect_the_parsed_plan() {
     let expected = describe(compact.as_bytes());
     // The baseline has the last queue's ARN, but no secret.
     assert!(expected.contains(":q2") && !expected.contains("top-secret"));
+    // The same plan, indented, with a byte order mark and Windows line ends.
     let pretty = format!("\u{feff}{:#}\n", plan(3)).replace('\n', "\r\n");
     let variants: [Vec<u8>; _] = [
         // UTF-16, with and without a byte order mark.
@@ -129,7 +130,7 @@ fn plan_cut_off_at_any_byte_is_reported_as_truncated() {
 /// Overwrites each punctuation character in turn. The plan must either still list its deletion, or
 /// be rejected with an error that quotes no secret.
 #[test]
-fn a_stray_bracket_or_quote_never_hides_a_change() {
+fn corrupt_json_punctuation_never_silently_drops_a_planned_change() {
     let text = plan(1).to_string().into_bytes();
     let structure = (0..text.len()).filter(|at| b"{}[],:".contains(&text[*at]));
     for position in structure {
@@ -146,7 +147,7 @@ fn a_stray_bracket_or_quote_never_hides_a_change() {
 
 /// Each case is a JSON pointer into a valid plan, and the invalid value to put there.
 #[test]
-fn malformed_entries_are_refused() {
+fn plan_with_a_malformed_entry_or_excessive_nesting_is_rejected() {
     for (pointer, value) in [
         ("/resource_changes", json!({})),
         ("/resource_changes/0", json!(null)),
@@ -196,6 +197,7 @@ fn error_reports_the_byte_offset_of_unexpected_content() {
 #[test]
 fn deletion_is_read_even_if_the_plan_has_no_prior_state() {
     let mut json = plan(2);
+    // Replace the prior state with null.
     json["prior_state"].take();
     let (state, plan) = read(json.to_string().as_bytes()).unwrap();
     // The deleted queue's row is rebuilt from the change's `before` object.

@@ -13,7 +13,7 @@ fn state(text: &str) -> String {
 }
 
 #[test]
-fn only_unpaired_surrogates_are_replaced() {
+fn unpaired_utf16_surrogate_is_read_as_the_replacement_character() {
     // A lone high surrogate, a lone low one, a valid pair, and an escaped backslash before `ud800`.
     let state = read(state(r"\ud800 \uDC00 \ud83d\ude00 \\ud800").as_bytes()).unwrap();
     let arn = state.rows.unpack_all()[0].row.attributes.arn.as_deref();
@@ -21,6 +21,6 @@ fn only_unpaired_surrogates_are_replaced() {
 }
 
 #[test]
-fn other_invalid_escapes_are_still_rejected() {
+fn invalid_json_escape_after_an_unpaired_surrogate_is_rejected() {
     assert!(read(state(r"\ud800 \x").as_bytes()).is_err());
 }

@@ -1,4 +1,5 @@
-//! Tests that syntax errors in Terragrunt's files are reported, just like those in `.tf` files.
+//! Tests that syntax errors and unsupported encodings are reported in the files that Terragrunt
+//! parses, and that other `.hcl` files are left alone.
 //!
 //! In a fixture, `#- path` starts a file, and `^^^ code` expects a finding on the line above,
 //! optionally with a severity before the code. Any finding that is not marked fails the test.

@@ -91,9 +91,9 @@ fn removed_output_is_not_reported_if_a_fallback_or_mock_covers_the_apply() {
         (r#"enabled = get_env("A") == """#, read, true),
         // By default, Terragrunt only uses mocks if the state has no outputs at all.
         (mock, read, true),
-        // Merged mocks fill in single outputs, provided that they have this one and apply to
-        // `apply`.
+        // With a merge strategy, the mock fills in the missing output.
         (&merged, read, false),
+        // It doesn't if it mocks another output instead, or is only allowed for `plan`.
         (&merged.replace("vpc_id", "other"), read, true),
         (&only_plan, read, true),
     ] {
@@ -102,13 +102,14 @@ fn removed_output_is_not_reported_if_a_fallback_or_mock_covers_the_apply() {
         let expected_count = if is_reported { 2 } else { 0 };
         assert_eq!(found.len(), expected_count, "{arguments} {value}");
     }
-    // If the apply leaves `network` with no outputs at all, even an unmerged mock is used.
+    // Turn the only `output` block of `network` into a `locals` block. The apply then leaves no
+    // outputs at all, so the mock is used even without a merge strategy.
     let without_outputs = NETWORK.replace(r#"output "subnet_id""#, "locals");
     assert!(codes(&[&without_outputs, NETWORK_STATE, &app_unit(mock, read)].concat()).is_empty());
 }
 
 #[test]
-fn conditionally_read_output_warns_only_if_the_next_apply_removes_it() {
+fn missing_output_read_under_an_unknown_condition_is_reported_only_if_it_is_in_state() {
     let app = app_unit(
         "",
         r#"get_env("A") == "" ? dependency.net.outputs.vpc_id : """#,
@@ -121,6 +122,7 @@ fn conditionally_read_output_warns_only_if_the_next_apply_removes_it() {
 
 #[test]
 fn missing_output_is_not_reported_if_the_upstream_module_is_not_downloaded() {
+    // The same unit, but with a registry module as its source.
     let remote = NETWORK.replace(
         "../modules/network",
         "tfr:///shop/network/aws?version=1.0.0",
@@ -141,7 +143,7 @@ fn cycle_of_dependency_blocks_is_reported_in_both_units() {
     let text = [network, app_unit("", "1")].concat();
     assert_eq!(codes(&text), ["dependency-cycle"; 2]);
     let snapshot = Fixture::new(&text).snapshot();
-    // Neither unit reads an output, so both dependencies are merely declared.
+    // Neither unit reads an output, so both dependencies are of the kind `declared`.
     assert_eq!(
         Vec::from_iter(snapshot.dependencies().map(|it| it.kind())),
         ["declared"; 2]
@@ -159,6 +161,7 @@ fn go_to_definition_jumps_to_the_upstream_output_or_unit() {
     };
     let output = definition(&app_unit("", "dependency.net.outputs.sub$0net_id"));
     assert_eq!(output, [r#"modules/network/main.tf:1 output "subnet_id""#]);
+    // Put the cursor in the label of `dependency "net"`.
     let unit = definition(&app_unit("", "1").replace("dependency \"n", "dependency \"n$0"));
     assert_eq!(unit, ["network/terragrunt.hcl:2 ../modules/network"]);
 }
@@ -171,6 +174,7 @@ fn terraform_remote_state_finds_a_unit_by_its_remote_state_block() {
           config = { bucket = "states", key = "net" }
         }
     "#};
+    // Append the block to `network/terragrunt.hcl`.
     let network = NETWORK.replace("#- app/main.tf", &format!("{backend}#- app/main.tf"));
     // This continues `app/main.tf`, so `app` is a plain Terraform stack here.
     let app = indoc! {r#"

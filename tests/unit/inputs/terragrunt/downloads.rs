@@ -35,14 +35,17 @@ fn downloaded_copy_of_a_unit_is_not_a_stack() {
     assert_eq!(Vec::from_iter(names), [".cache/x/yz", "a"]);
 }
 
-/// Each case is the `download_dir` of unit `a`, the unit that the copy in `.cache` was downloaded
-/// for, and the expected gap and action. The downloaded module no longer declares the VPC in the
-/// state, so a destroy is predicted if the module is found.
+/// Unit `a` has a VPC in its state, and uses a remote module of which `.cache` holds a copy. The
+/// copy no longer declares the VPC, so a destroy is predicted if the copy is found.
+///
+/// Each case is the `download_dir` of `a`, the unit that the copy was downloaded for, and the
+/// expected `UnitGap` and action for the VPC.
 #[test]
 fn a_remote_module_is_found_in_the_download_directory_of_its_unit() {
     let found = (None, Action::Destroy);
     let missing = (Some(UnitGap::NotDownloaded), Action::Unknown);
     let unknown = (Some(UnitGap::UnknownDownloadDirectory), Action::Unknown);
+    // The value `"/other"`, followed by a `gantrycd.hcl` whose `TG_DOWNLOAD_DIR` overrides it.
     let overridden_by_environment = indoc! {r#"
         "/other"
         #- gantrycd.hcl

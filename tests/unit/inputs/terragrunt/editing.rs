@@ -117,10 +117,10 @@ fn incremental_updates_match_a_fresh_analysis() {
             true,
             0,
         ),
+        // All three units get the same state key, which is reported in each. The key then becomes
+        // unknown, until `gantrycd.hcl` sets its environment variable.
         (
             "root.hcl",
-            // All three units use the same state key, which then becomes unknown, and then known
-            // again.
             "path_relative_to_include()",
             "\"one\"",
             false,
@@ -134,13 +134,14 @@ fn incremental_updates_match_a_fresh_analysis() {
             true,
             3,
         ),
-        // A stack file appears.
+        // Adding a `terragrunt.stack.hcl` leaves the count unchanged.
         ("live/terragrunt.stack.hcl", "", stack_file, true, 3),
-        // Syntax errors come and go in the files that the units read.
+        // A syntax error in `root.hcl` hides the three findings until it is fixed.
         ("root.hcl", "inputs = {", "inputs = {{", false, 1),
         ("root.hcl", "inputs = {{", "inputs = {", false, 3),
+        // Deleting the value in `live/env.hcl` adds a syntax error as a fourth finding.
         ("live/env.hcl", "\"nearer\"", "", false, 4),
-        // `env.hcl` is no longer read.
+        // `root.hcl` calls another function on the path of `env.hcl`, so that file isn't read.
         ("root.hcl", "read_terragrunt_config", "upper", false, 0),
     ] {
         let path = fixture.path(name);
@@ -191,10 +192,10 @@ fn editing_one_unit_reanalyzes_only_that_unit() {
 /// Each case is the text to replace in [`WORKSPACE`], its replacement, and the number of
 /// completions at the cursor.
 #[test]
-fn tag_keys_are_completed_only_in_maps_that_end_up_as_resource_tags() {
+fn identity_tag_keys_are_completed_only_in_maps_that_end_up_as_resource_tags() {
     for (old, new, count) in [
-        // These maps reach the bucket's tags, so both the identity key and the realm key are
-        // offered.
+        // The input `tags` of `live/a` and `local.tags` in `root.hcl` reach the bucket's tags, so
+        // the keys of both the identity tag and the realm tag are offered.
         (r#"{ name = "a" }"#, "{ tags = { gan$0 } }", 2),
         (
             "{ Team = local.team }",
@@ -204,9 +205,9 @@ fn tag_keys_are_completed_only_in_maps_that_end_up_as_resource_tags() {
                 }"#},
             2,
         ),
-        // In the provider's default tags, only one key is offered.
+        // The provider's default tags already have the realm key, so only the other is offered.
         ("# in the heredoc", "\"gan$0\"", 1),
-        // These maps never reach any tags.
+        // Another input, a local in `env.hcl` and a provider argument never reach any tags.
         (r#"{ name = "a" }"#, "{ other = { gan$0 } }", 0),
         (r#"{ name = "live" }"#, "{ tags = { gan$0 } }", 0),
         (r#"region = "${get_env("REGION")}""#, "x = { gan$0 }", 0),
@@ -221,6 +222,7 @@ fn tag_keys_are_completed_only_in_maps_that_end_up_as_resource_tags() {
 
 #[test]
 fn the_outputs_of_a_dependency_are_completed() {
+    // The cursor follows `dependency.a.outputs.` in `live/b`.
     let found = completions(&WORKSPACE.replace("outputs.arn }", "outputs.$0 }"));
     assert_eq!(
         Vec::from_iter(found.iter().map(|(name, _)| &**name)),
@@ -229,7 +231,8 @@ fn the_outputs_of_a_dependency_are_completed() {
 }
 
 #[test]
-fn hover_on_the_terraform_block_lists_the_objects_of_the_unit() {
+fn hover_on_the_terraform_block_lists_the_cloud_objects_or_says_why_it_cannot() {
+    // The cursor is on the `terraform` block of `live/a`.
     let text = WORKSPACE.replacen("terraform { source", "terra$0form { source", 1);
     let markdown = hover(&text).unwrap();
     assert!(

@@ -1,6 +1,7 @@
-//! Tests that findings in Terragrunt units point at the source that the user wrote rather than at
-//! generated code, and are only reported when proven. Most tests provoke a finding by putting a `/`
-//! in the realm tag (which tells apart objects with equal IDs), where it isn't allowed.
+//! Tests for findings in Terragrunt units. They must point at the source that the user wrote rather
+//! than at generated code, and only be reported when proven. Most tests provoke a finding by
+//! putting a `/` in the realm tag (which tells apart objects with equal IDs), where it isn't
+//! allowed. The last two cover the values of `get_env`, and units that share a state file.
 //!
 //! In a fixture, `#- path` starts a file, `$0` is the cursor, and `^^^ code: text` expects a
 //! finding on the line above whose message contains `text`. Any finding that is not marked fails
@@ -93,7 +94,7 @@ fn finding_in_a_shared_heredoc_is_reported_once_for_all_units() {
 }
 
 #[test]
-fn interpolated_realm_is_reported_where_its_value_is_assembled() {
+fn malformed_interpolated_realm_is_reported_where_its_value_is_assembled() {
     // The value comes from a single literal, so the finding points there.
     let locals = indoc! {r#"
         locals {
@@ -149,7 +150,7 @@ fn finding_in_generated_code_points_to_its_template_file_or_string() {
 /// Each case is a line that follows the malformed realm tag in the generated map, and whether that
 /// tag is still reported. `get_env` returns an unknown value.
 #[test]
-fn unknown_interpolation_suppresses_a_finding_only_if_it_may_change_the_tag() {
+fn malformed_realm_in_generated_code_is_reported_unless_unknown_text_may_change_it() {
     let realm = "\n\"gantrycd:resource-identity-realm\" = \"a/b\"\n";
     for (next_line, is_reported) in [
         // The unknown text is confined to the value of another tag, or to a comment.
@@ -166,6 +167,7 @@ fn unknown_interpolation_suppresses_a_finding_only_if_it_may_change_the_tag() {
             false,
         ),
     ] {
+        // If the tag is to be reported, put a `^^^` mark under its value `a/b`.
         let column = r#""gantrycd:resource-identity-realm" = ""#.len();
         let mark = format!("{:column$}^^^ malformed-realm\n", "");
         let mark = if is_reported { &mark } else { "" };
@@ -176,6 +178,7 @@ fn unknown_interpolation_suppresses_a_finding_only_if_it_may_change_the_tag() {
           "gantrycd:resource-identity-realm" = "a/${get_env("A")}"
                                                ^^^^^^^^^^^^^^^^^^^ malformed-realm"#;
     check(&with_provider("", with_slash));
+    // Without a slash, the realm may be valid.
     let with_hyphen = r#"
           "gantrycd:resource-identity-realm" = "a-${get_env("A")}""#;
     check(&with_provider("", with_hyphen));
@@ -183,7 +186,7 @@ fn unknown_interpolation_suppresses_a_finding_only_if_it_may_change_the_tag() {
 
 /// The path contains slashes, but it depends on the machine, so it must not appear in a finding.
 #[test]
-fn realm_from_get_terragrunt_dir_is_not_reported() {
+fn machine_specific_realm_from_get_terragrunt_dir_is_not_reported_as_malformed() {
     let tags = "\n\"gantrycd:resource-identity-realm\" = \"${get_terragrunt_dir()}\"";
     check(&with_provider("", tags));
     check(&formatdoc! {r#"
@@ -208,7 +211,7 @@ fn quick_fix_edits_the_realm_inside_the_heredoc() {
     let line = |realm: &str| format!("\n\"gantrycd:resource-identity-realm\" = \"{realm}\"");
     let before = with_provider("", &line("te$0am/a"));
     let after = with_provider("", &line("team-a"));
-    // `check_action` only compares the edited file.
+    // `check_action` only compares the edited file, so keep just the content of `root.hcl`.
     let after = after.split("#- root.hcl\n").nth(1).unwrap();
     check_action(
         &before,
@@ -246,7 +249,7 @@ fn finding_in_a_remote_module_points_at_the_source_argument_or_include_path() {
 }
 
 #[test]
-fn malformed_realm_is_reported_at_the_value_in_the_stack_file() {
+fn malformed_realm_is_reported_at_its_value_in_terragrunt_stack_hcl() {
     check(&formatdoc! {r#"
         {QUEUE}#- live/terragrunt.stack.hcl
         unit "orders" {{
@@ -268,7 +271,7 @@ fn malformed_realm_is_reported_at_the_value_in_the_stack_file() {
 }
 
 #[test]
-fn get_env_reads_the_environment_setting() {
+fn get_env_returns_the_value_set_in_gantrycd_hcl() {
     let units = formatdoc! {r#"
         {QUEUE}#- root.hcl
         terraform {{ source = "../modules/queue" }}
@@ -278,7 +281,7 @@ fn get_env_reads_the_environment_setting() {
         #- b/terragrunt.hcl
         include {{ path = "../root.hcl" }}
     "#};
-    // Without the setting, the variable is unknown, so its malformed default isn't reported.
+    // Without `gantrycd.hcl`, `REALM` is unknown, so its malformed default isn't reported.
     check(&units);
     let settings = indoc! {r#"
         environment = { REALM = "one" }

@@ -1,6 +1,8 @@
-//! Tests that a value in Terragrunt's `inputs` only proves that an object will be destroyed if
-//! nothing, such as a feature flag or an environment variable, can override it. Otherwise the
-//! predicted action is `Unknown`.
+//! Tests for the things that can override a Terragrunt unit's configuration: feature flags,
+//! autoinclude files, `enabled`, hooks and environment variables.
+//!
+//! Most tests set an input that would destroy a bucket. The predicted action must be `Destroy` only
+//! if nothing can override that input, and `Unknown` if something might.
 //!
 //! In a fixture, `#- path` starts a file, a state file lists one resource instance per line, and
 //! `^^^ code` expects a finding on the line above.
@@ -47,7 +49,7 @@ fn settings(environment: &str) -> String {
 
 /// Each case passes the flag to `is_on` by a different route.
 #[test]
-fn feature_flag_default_never_proves_a_destroy() {
+fn destroy_is_not_predicted_if_it_depends_on_the_default_of_a_feature_flag() {
     for rest in [
         "inputs = { is_on = feature.q.value }",
         "inputs = feature.q.value ? { is_on = true } : { is_on = false }",
@@ -137,7 +139,8 @@ fn feature_flag_default_is_used_to_detect_a_new_duplicate() {
 fn an_autoinclude_file_overrides_the_file_beside_it() {
     let on = "locals { on = true }\ninputs = { is_on = local.on }\n";
     let include = "include { path = \"../root.hcl\" }\n";
-    // Each of these starts a new file. Anything before the first one is in the unit's own file.
+    // Each case lists pieces of fixture text to concatenate. The three below each start a new file,
+    // and any pieces before the first of them go in the unit's own `terragrunt.hcl`.
     let unit_autoinclude = "#- live/a/terragrunt.autoinclude.hcl\n";
     let root_autoinclude = "#- live/terragrunt.autoinclude.hcl\n";
     let root = "#- live/root.hcl\n";
@@ -151,7 +154,7 @@ fn an_autoinclude_file_overrides_the_file_beside_it() {
         ),
         // With a syntax error, it might set anything.
         (vec![OFF, unit_autoinclude, "inputs = {{"], Action::Unknown),
-        // The one in the parent directory only applies through `root.hcl`.
+        // The autoinclude file in `live` only applies if the unit includes `live/root.hcl`.
         (vec![OFF, root_autoinclude, on], Action::Destroy),
         (vec![include, root, OFF, root_autoinclude, on], Action::Keep),
         // It doesn't override the unit's own inputs.
@@ -172,7 +175,7 @@ fn an_autoinclude_file_overrides_the_file_beside_it() {
 /// We don't evaluate `terragrunt.autoinclude.stack.hcl`, so we can't tell which units the stack
 /// file generates.
 #[test]
-fn stack_file_with_an_autoinclude_file_is_listed_as_unread() {
+fn units_of_terragrunt_stack_hcl_are_unknown_if_it_has_an_autoinclude_file() {
     let stack = indoc! {r#"
         #- s/terragrunt.stack.hcl
         unit "a" {
@@ -187,7 +190,7 @@ fn stack_file_with_an_autoinclude_file_is_listed_as_unread() {
 /// A unit is *excluded* if Terragrunt may skip it. `enabled` is set either on the `unit` block
 /// itself or on a `stack` block that contains it.
 #[test]
-fn unit_is_marked_excluded_if_its_enabled_argument_may_be_false() {
+fn unit_is_marked_as_possibly_skipped_if_its_enabled_argument_may_be_false() {
     for (enabled, is_excluded) in [("true", false), ("false", true), (r#"get_env("X")"#, true)] {
         for (keyword, source) in [("unit", "unit"), ("stack", "inner")] {
             let text = formatdoc! {r#"
@@ -215,9 +218,10 @@ fn unit_is_marked_excluded_if_its_enabled_argument_may_be_false() {
     }
 }
 
-/// `UNKNOWN` stands for an argument whose value we can't evaluate.
+/// Each case is the hook's command, and whether the destroy is still predicted. `UNKNOWN` stands
+/// for an argument whose value we can't evaluate.
 #[test]
-fn hook_that_may_download_files_or_edit_state_makes_the_prediction_unknown() {
+fn destroy_is_not_predicted_if_a_hook_may_download_files_or_edit_state() {
     for (command, is_harmless) in [
         // These may download a variable file that overrides the input.
         ("aws s3 cp s3://c/a.auto.tfvars .", false),

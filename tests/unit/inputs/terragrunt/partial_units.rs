@@ -1,7 +1,10 @@
-//! Tests for Terragrunt units that can only be partially evaluated, usually because `get_env`
-//! returns an unknown value. In a fixture, `#- path` starts a file, and the state line
-//! `output.NAME` records an output. The cases without state are in
-//! `tests/real/tools/terraform/unit_readers.txt`.
+//! Tests for Terragrunt units whose own file doesn't tell the whole story: they depend on an
+//! unknown `get_env` value, a hook, a file read with `read_terragrunt_config`, or a stack file
+//! (`terragrunt.stack.hcl`). The tests check which dependencies and removed outputs we still find,
+//! and whether the directory is a unit at all.
+//!
+//! In a fixture, `#- path` starts a file, and the state line `output.NAME` records an output.
+//! `tests/real/tools/terraform/unit_readers.rs` covers missing outputs when there is no state.
 
 use gantrycd_checks::run;
 use gantrycd_support::fixture::Fixture;
@@ -81,6 +84,7 @@ fn removed_output_is_an_error_only_if_it_certainly_breaks_the_consumer() {
               contents = get_env("E") == "" ? "" : {code:?}
             }}"#}
     };
+    // Settings that declare the hook `lint` harmless, and settings that name another hook instead.
     let harmless = "#- gantrycd.hcl\nharmless_hooks = [\"lint\"]";
     let other_hook = harmless.replace("lint", "other");
     let maybe_enabled = r#"enabled = get_env("E") == """#;
@@ -107,7 +111,7 @@ fn removed_output_is_an_error_only_if_it_certainly_breaks_the_consumer() {
 }
 
 #[test]
-fn dependency_in_read_terragrunt_config_applies_only_if_its_outputs_are_used() {
+fn dependency_from_read_terragrunt_config_is_inherited_only_if_its_outputs_are_used() {
     let net = net_unit("\"../modules/net\"", "", "");
     let text = |value: &str| {
         formatdoc! {r#"
@@ -127,7 +131,7 @@ fn dependency_in_read_terragrunt_config_applies_only_if_its_outputs_are_used() {
 }
 
 #[test]
-fn dependency_on_a_stack_file_depends_on_each_of_its_units() {
+fn dependency_on_terragrunt_stack_hcl_is_a_dependency_on_each_of_its_units() {
     let unit = |name| {
         formatdoc! {r#"
             unit "{name}" {{
@@ -156,9 +160,10 @@ fn dependency_on_a_stack_file_depends_on_each_of_its_units() {
     assert_eq!(findings(&text), "");
 }
 
-/// `values` is normally supplied by the stack file that generates a unit from a template.
+/// `values` is supplied by the stack file that generates a unit from a template, so a file that
+/// fails without it is only a template. Each case is an input, and whether `a` is a unit.
 #[test]
-fn terragrunt_file_that_requires_values_is_a_template_rather_than_a_unit() {
+fn terragrunt_hcl_that_needs_values_from_a_stack_file_is_not_a_unit() {
     for (value, is_unit) in [
         // `try` falls back to "a" if there are no `values`.
         (r#"try(values.n, "a")"#, true),
@@ -186,7 +191,8 @@ fn terragrunt_file_that_requires_values_is_a_template_rather_than_a_unit() {
 /// Each of the twelve locals doubles the number of possible contents. That is too many to check, so
 /// we have to assume that one of them declares the removed output.
 #[test]
-fn generated_file_with_too_many_possible_contents_suppresses_findings() {
+fn removed_output_is_not_reported_if_a_generated_file_has_too_many_variants_to_check() {
+    // Returns a local that picks the previous one in both branches of an unknown condition.
     let local = |n: usize| {
         format!(
             "l{} = get_env(\"E\") == \"\" ? local.l{n} : local.l{n}\n",

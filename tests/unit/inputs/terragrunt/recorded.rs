@@ -1,10 +1,27 @@
 //! Compares our evaluation of Terragrunt units with the results recorded from Terragrunt and
 //! OpenTofu in `tests/data/cases/terragrunt`. Every value that we can evaluate must match.
 //!
-//! A case file has a one-line description, the files of a repository, and a `#- RECORDED UNIT`
-//! section of JSON for each unit. That JSON holds the unit's configuration as Terragrunt rendered
-//! it (`render`), its `dependencies`, where each of its `files` came from, and the values of its
-//! `variables` and `outputs`. `refused` holds the error if the unit couldn't be run.
+//! A case file has a one-line description, the files of a repository, and a section of JSON for
+//! each unit. For example, with the unit `live/a`:
+//!
+//! ```text
+//! # An input sets a variable.
+//! #- live/a/main.tf
+//! variable "name" {}
+//! #- live/a/terragrunt.hcl
+//! inputs = { name = "a" }
+//! #- RECORDED live/a
+//! {
+//!   "render": {"inputs": {"name": "a"}},
+//!   "files": {"main.tf": "live/a/main.tf"},
+//!   "variables": {"name": "a"}
+//! }
+//! ```
+//!
+//! `render` is the unit's configuration as Terragrunt rendered it, `files` says where each file
+//! came from, and `variables` holds the values that OpenTofu saw. There may also be `outputs`, the
+//! upstream units in `dependencies`, and an error in `refused` if the unit couldn't be run. `$ROOT`
+//! stands for the repository's path.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -118,6 +135,7 @@ fn evaluated_units_match_recordings_of_terragrunt_and_opentofu() {
 /// Compares every unit in one case file, and checks that we find no other stacks.
 fn compare_case(case: &Path, comparison: &mut Comparison) {
     let text = fs::read_to_string(case).unwrap();
+    // Skip the description. The first part is then the repository, and the others are recordings.
     let mut parts = text.split_once('\n').unwrap().1.split("#- RECORDED ");
     let fixture = Fixture::new(parts.next().unwrap());
     let snapshot = fixture.snapshot();
@@ -163,7 +181,8 @@ fn compare_render(
     let (files, root) = (FileCache::default(), &*snapshot.root);
     let shared = SharedContext::new(root, root, snapshot.settings_files(), &files);
     let directory = gantrycd_base::files::normalize(&root.join(name));
-    // If a stack file generates this unit, find the values and files that it passes in.
+    // If a `terragrunt.stack.hcl` generates this unit, find the unit's *placement*: the values and
+    // files that the stack file passes in.
     let stack_files = snapshot
         .editable_files()
         .map(|it| &it.path)
@@ -171,6 +190,7 @@ fn compare_render(
     let mut placements = stack_files.flat_map(|it| StackContents::read(&shared, it).units);
     let placement = placements.find(|it| it.directory == directory);
     let placement = placement.unwrap_or_else(UnitPlacement::default);
+    // Evaluate the unit's own file into `sections`, such as `inputs` and `terraform`.
     let context = UnitContext::new(&shared, &directory, &placement.mounts);
     let file = context
         .shared_file(&find_own_file(&context).unwrap())
@@ -220,7 +240,8 @@ fn compare_stack(
     for (name, recorded) in recording["files"].as_object().unwrap() {
         let origin = match files.get(&**name) {
             Some(file) if snapshot.is_generated_in_memory(&file.path) => "generated".into(),
-            // The stack file copies this file from the catalog into the unit's directory.
+            // The cases keep unit templates in `catalog`, from where a stack file copies them into
+            // the unit's directory.
             Some(file) if snapshot.relative(&file.path).starts_with("catalog") => {
                 format!("{}/{name}", stack.name).into()
             }

@@ -1,5 +1,6 @@
 //! Tests which directories in a Terragrunt repository are stacks, which state each one uses, and
-//! what its next apply does.
+//! what its next apply does. They also check that evaluating a unit terminates, and what it does
+//! with files that are missing or outside the repository.
 //!
 //! In a fixture, `#- path` starts a file, and a state file lists one resource instance per line.
 //! `get_env` stands for any value that we can't evaluate, and a `UnitGap` is the reason why a unit
@@ -58,8 +59,8 @@ fn outcome(fixture: &Fixture) -> (Option<UnitGap>, Action) {
 fn module_used_as_a_terragrunt_source_is_a_stack_only_if_it_has_state() {
     let text = format!("{MODULE}#- live/a/terragrunt.hcl\n{SOURCE}");
     assert_eq!(stack_names(&text), ["live/a"]);
-    // With state, the module is a second stack. We don't know which inputs it is applied with, so
-    // no destroy is predicted.
+    // With a state file in its own directory, the module is a second stack. We don't know which
+    // inputs it is applied with, so no destroy is predicted.
     let state = STATE.replace("live/a", "modules/bucket");
     let snapshot = Fixture::new(&format!("{text}{state}")).snapshot();
     assert_eq!(&*snapshot.stacks.plan_at(1).name, "modules/bucket");
@@ -70,7 +71,7 @@ fn module_used_as_a_terragrunt_source_is_a_stack_only_if_it_has_state() {
 }
 
 #[test]
-fn included_parents_templates_and_generated_copies_are_not_stacks() {
+fn included_files_unit_templates_and_generated_copies_of_units_are_not_stacks() {
     let parent = indoc! {r#"
         #- live/terragrunt.hcl
         terraform { source = "../../modules/bucket" }
@@ -108,8 +109,9 @@ fn directory_of_an_included_file_is_a_unit_only_if_it_declares_resources() {
     );
 }
 
+/// Each case is the expression for an input, and its value, or `None` if that is unknown.
 #[test]
-fn fallback_value_is_used_only_if_the_file_is_known_to_be_missing() {
+fn try_and_fileexists_fall_back_only_if_the_file_is_known_to_be_missing() {
     for (value, expected) in [
         (
             r#"try(yamldecode(file("local.yaml")), "none")"#,
@@ -218,10 +220,10 @@ fn local_backend_state_is_found_only_with_an_absolute_path() {
     }
 }
 
-/// Each case is the rest of a `terragrunt.hcl` whose inputs turn the bucket off, and the expected
-/// gap and action.
+/// The unit's inputs turn the bucket off. Each case is the rest of its `terragrunt.hcl`, the
+/// expected `UnitGap`, and the predicted action for the bucket.
 #[test]
-fn destroy_is_predicted_only_if_nothing_unknown_could_keep_the_resource() {
+fn destroy_is_predicted_only_if_no_unknown_file_or_hook_could_prevent_it() {
     let generate = |path: &str, rest: &str| {
         formatdoc! {r#"
             generate "g" {{
@@ -230,6 +232,7 @@ fn destroy_is_predicted_only_if_nothing_unknown_could_keep_the_resource() {
             }}
         "#}
     };
+    // Returns `SOURCE` with `block` inserted before its closing brace.
     let in_terraform_block = |block: &str| SOURCE.replace('}', &format!("{block}\n}}"));
     let hook = |program: &str| {
         let hook = formatdoc! {r#"
@@ -245,6 +248,7 @@ fn destroy_is_predicted_only_if_nothing_unknown_could_keep_the_resource() {
           optional_var_files = [get_env("F")]
         }"#});
     let off = "inputs = { is_on = false }\n";
+    // Returns `SOURCE` followed by `block`.
     let with = |block: &str| format!("{SOURCE}{block}");
     let unknown_contents = r#"contents = get_env("A")"#;
     let cases = [
@@ -275,7 +279,7 @@ fn destroy_is_predicted_only_if_nothing_unknown_could_keep_the_resource() {
             Some(UnitGap::UnknownGeneratedFile),
             Action::Unknown,
         ),
-        // Terragrunt would fail.
+        // Terragrunt would fail, because `main.tf` already exists or the included file doesn't.
         (
             with(&generate("\"main.tf\"", r#"if_exists = "error""#)),
             Some(UnitGap::ExistingFile),
@@ -297,7 +301,7 @@ fn destroy_is_predicted_only_if_nothing_unknown_could_keep_the_resource() {
             Some(UnitGap::UnreadableFile),
             Action::Unknown,
         ),
-        // The module can't be found.
+        // The module's source is unknown, or is `modules/gone`, which doesn't exist.
         (
             SOURCE.replace("\"../../modules/bucket\"", r#"get_env("S")"#),
             Some(UnitGap::UnknownSource),
@@ -338,6 +342,7 @@ fn downloaded_module_is_ignored_if_it_is_outdated_or_ambiguous() {
             locals {{}}
         "#}
     };
+    // In this state, the bucket is inside `module.m`.
     let state = STATE.replace("aws_s3", "module.m.aws_s3");
     for (version, downloads, expected) in [
         ("v1", download("y"), (None, Action::Destroy)),

@@ -1,6 +1,9 @@
 //! Tests our parser on the *corpus*, which is every HCL file under `tests/`. Its trees must match
 //! those of the `hcl-rs` crate, deleting a byte must leave other attributes intact, and random text
-//! must not cause a panic. Trees are compared as strings, in the notation of the `form` module.
+//! must not cause a panic.
+//!
+//! Trees are compared as strings with the operator first, so `a + 1` becomes `(+ a 1.0)`. The
+//! `form` module renders our trees that way, and [`HclRsRenderer`] renders those of hcl-rs.
 //!
 //! Set `GANTRYCD_HCL_CORPUS` to use another directory as the corpus, and `GANTRYCD_HCL_TRIALS` to
 //! change how many corrupted or random inputs are tried.
@@ -342,7 +345,7 @@ fn collect_attributes(body: &Body, kept: &mut Vec<AttributeSummary>) {
 /// Deletes a random byte from a valid block many times. At least 95% of the block's other
 /// attributes must still parse as before.
 #[test]
-fn deleting_a_byte_rarely_affects_other_attributes() {
+fn deleting_a_byte_from_a_block_rarely_breaks_the_parsing_of_its_other_attributes() {
     let mut random = Random(3);
     // Collect the source of every valid block with at least two attributes.
     let mut blocks = Vec::new();

@@ -1,9 +1,12 @@
 //! Renders syntax trees as compact strings, so that tests can compare them with an expected value
 //! or with the output of another parser, the `hcl-rs` crate.
 //!
-//! Operators come first, lists are separated by spaces, and numbers are floats. A splat is `(*
-//! SOURCE EACH)`, where `_` is the current element. For example, `f(a + 1, b[*].c)` becomes `f((+ a
-//! 1.0) (* b _.c))`. A template lists its parts in quotes, so `"a${b}"` becomes `""a" ${b}"`.
+//! | HCL       | Rendered as  | Rule                                                     |
+//! |-----------|--------------|----------------------------------------------------------|
+//! | `a + 1`   | `(+ a 1.0)`  | Operators come first, and numbers are floats.            |
+//! | `f(a, b)` | `f(a b)`     | Lists are separated by spaces.                           |
+//! | `a[*].b`  | `(* a _.b)`  | In a splat, `_` is the current element.                  |
+//! | `"a${b}"` | `""a" ${b}"` | A template lists its parts between an extra pair of `"`. |
 
 use std::fmt::Write as _;
 
@@ -28,9 +31,11 @@ pub fn value(expression: &Expression) -> String {
     Form(None).value(expression)
 }
 
-/// The renderer. For a comparison with hcl-rs, it holds the file's source, in order to recognize
-/// templates that strip whitespace. hcl-rs doesn't strip it correctly, so those are rendered as
-/// `"~…"`, without their literal text.
+/// Renders syntax trees. `Form(None)` renders everything.
+///
+/// `Form(Some(source))` is for comparing with hcl-rs, which doesn't strip whitespace from templates
+/// correctly. It uses the file's source to recognize the templates that strip whitespace, and
+/// renders them as `"~…"`, without their literal text.
 pub struct Form<'a>(pub Option<&'a Source>);
 
 /// Whether a template strips whitespace, either with `~` markers or as an indented heredoc.

@@ -1,7 +1,7 @@
 //! Tests for the parser's first pass, which splits a file into *chunks*: top-level blocks,
 //! attributes and the space between them. The chunks must cover the file, agree with the `hcl-rs`
 //! crate, keep an error from spreading to other blocks, and tell which block each comment belongs
-//! to.
+//! to. The tests also cover error messages, finding the block at an offset, and speed.
 //!
 //! The *corpus* is the HCL files in `tests/data/hcl`, or in the directory named by
 //! `GANTRYCD_HCL_CORPUS`. `GANTRYCD_HCL_TRIALS` sets how many corrupted inputs are tried.
@@ -83,7 +83,7 @@ fn assert_covers(file: &HclFile, what: &dyn std::fmt::Display) {
 }
 
 #[test]
-fn every_byte_is_in_one_chunk() {
+fn splitting_a_file_into_blocks_covers_every_byte_exactly_once() {
     for (path, source) in corpus() {
         let file = HclFile::from_source(source);
         assert_covers(&file, &path.display());
@@ -197,7 +197,7 @@ fn blocks_from_hcl_rs(text: &str) -> Option<Vec<Outline>> {
 }
 
 #[test]
-fn every_block_of_a_valid_file_is_found() {
+fn top_level_blocks_match_those_that_hcl_rs_finds() {
     let (mut files, mut blocks) = (0, 0);
     for (path, source) in corpus() {
         let Some(expected) = blocks_from_hcl_rs(source.text()) else {
@@ -339,6 +339,7 @@ fn corrupting_one_block_almost_never_affects_other_blocks() {
         // Every block before the damage must stay where it was, and every block after it must move
         // with the text.
         for (span, body, outline) in before {
+            // Skip a block that contains the damage, or that the inserted text runs into.
             let shift = if span.end as usize <= at {
                 0
             } else if span.start as usize >= intact_from
@@ -364,6 +365,7 @@ fn corrupting_one_block_almost_never_affects_other_blocks() {
         *tried += 1;
         // Damage between blocks is allowed to affect one block on the same line.
         if damaged_block.is_none() && lost.len() == 1 {
+            // The start and end of the lost block.
             let (from, to) = (lost[0].0.start as usize, lost[0].0.end as usize);
             let is_just_before = at <= from && !text[next.min(from)..from].contains('\n');
             let is_just_after = at >= to && !text[to..at].contains('\n');
@@ -408,9 +410,9 @@ fn corrupting_one_block_almost_never_affects_other_blocks() {
     assert!(failed * 1000 <= all, "less than 99.9 % survive");
 }
 
-/// Describes each comment as `COMMENT → POSITION BLOCK`, naming the block by its last label. `body
-/// of` means directly in the block's body, `within` means in any other part of the block, and
-/// `elsewhere` means that the comment belongs to no block.
+/// Describes each comment as `COMMENT → POSITION BLOCK`, naming the block by its last label. The
+/// position is `above` the block, on its `header line`, directly in its `body`, or `within` any
+/// other part of it. A comment that belongs to no block is `elsewhere`.
 fn comment_positions(text: &str) -> Vec<String> {
     let file = HclFile::from_source(Source::new(text));
     let name = |id| {
@@ -630,7 +632,7 @@ fn comments_are_attached_to_the_right_block_and_position() {
 /// `verdict.tsv` lists each sample file, and whether Terraform considers it valid. A valid sample
 /// consists of one block or attribute.
 #[test]
-fn each_valid_sample_file_is_split_into_exactly_one_item() {
+fn valid_sample_file_with_a_single_block_or_attribute_is_not_split_further() {
     let cases = paths::repository().join("tests/data/cases/hcl");
     let verdicts = std::fs::read_to_string(cases.join("verdict.tsv")).expect("the verdicts");
     for line in verdicts.lines().filter(|it| !it.starts_with('#')) {
@@ -747,7 +749,7 @@ fn syntax_errors_have_a_message_and_a_location() {
 }
 
 #[test]
-fn a_cursor_at_either_end_of_a_block_belongs_to_it() {
+fn block_is_found_for_a_cursor_at_its_start_or_end() {
     let text = "a {} b {}\n\nc {}";
     let file = HclFile::from_source(Source::new(text));
     let keyword = |offset| {

@@ -3,7 +3,9 @@
 //! `tests/`.
 //!
 //! The random seeds are fixed, so `terraform::recorded` can replay Terraform's results from
-//! `tests/data/recordings`. Terraform itself only runs in the slow tests, or for other inputs.
+//! `tests/data/recordings`. Terraform itself only runs with `GANTRYCD_SLOW_TESTS=1`, or if you
+//! change the number of random inputs (`GANTRYCD_HCL_TRIALS`) or the directory of HCL files
+//! (`GANTRYCD_HCL_CORPUS`).
 
 use std::collections::BTreeSet;
 use std::fmt::Write as _;

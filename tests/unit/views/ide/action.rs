@@ -79,7 +79,7 @@ fn fix_all_applies_only_the_safe_fixes_in_the_given_file() {
 }
 
 #[test]
-fn fixes_with_the_same_title_are_distinguished_by_position() {
+fn quick_fixes_with_the_same_title_get_their_line_and_column_appended() {
     let fixture = Fixture::new(WORKSPACE);
     let (snapshot, path) = (fixture.snapshot(), fixture.path("a/main.tf"));
     let findings = checks::run(&snapshot, &Default::default());
@@ -130,8 +130,9 @@ fn deletion_fix(path: &str, edits: &[(usize, usize)]) -> Fix {
 }
 
 #[test]
-fn first_of_two_overlapping_fixes_wins() {
-    // Each case has several fixes, each a list of byte ranges, and the ranges left after merging.
+fn fix_all_keeps_only_the_first_of_two_overlapping_fixes() {
+    // A fix is written as the list of `(start, end)` byte ranges that it edits, and an empty range
+    // stands for an insertion. Each case is a list of fixes, and the ranges left after merging.
     for (fixes, expected) in [
         // Separate edits are all kept, and sorted.
         (&[&[(4, 8)][..], &[(0, 2)]][..], &[(0, 2), (4, 8)][..]),

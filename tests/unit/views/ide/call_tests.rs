@@ -12,8 +12,9 @@ use gantrycd_views::ide::{NavigationTarget, definition, lens, lens_spans, refere
 use indoc::indoc;
 
 /// Stack `net` manages resources through four module calls: `vpc` and `vpc_unused` are local, `far`
-/// is installed from a registry, and `unread` isn't installed. Stack `web` reads three of the
-/// resources with data sources, and hard-codes the ID of a security group.
+/// is installed from a registry, and `unread` isn't installed, so we only know its bucket from the
+/// state. Stack `web` reads the role and both buckets with data sources, and hard-codes the ID of
+/// the security group in `vpc`.
 const CALLS: &str = indoc! {r#"
     #- modules/vpc/main.tf
     module "groups" {
@@ -213,10 +214,11 @@ fn module_call_lens_and_hover_show_the_consumers_of_its_resources() {
 }
 
 #[test]
-fn module_call_lens_shows_consumers_by_name_even_without_state() {
+fn module_call_lens_shows_stacks_that_hard_code_its_object_name_even_without_state() {
     let expected = ["1: used by b -> b/main.tf:1 b/main.tf:5"];
     assert_eq!(lenses(WITHOUT_STATES, "a/main.tf"), expected);
-    // If the module's code isn't available, the name in the call only suggests what it creates.
+    // Swap the local module for a registry module that isn't installed. Without its code, we can
+    // only guess that the call creates an object called `shop-tuned`.
     let not_installed = WITHOUT_STATES.replace("../m", "acme/db-parameter-group/aws");
     let expected = ["1: may be used by b -> b/main.tf:1 b/main.tf:5"];
     assert_eq!(lenses(&not_installed, "a/main.tf"), expected);
@@ -231,7 +233,7 @@ fn references_of_a_module_call_include_the_call_as_the_declaration() {
 }
 
 #[test]
-fn terragrunt_unit_shows_the_units_that_depend_on_it() {
+fn lens_and_references_of_a_terragrunt_unit_list_the_units_that_depend_on_it() {
     // The lens goes on the `terraform` block that sets the unit's source.
     let readers = "app/terragrunt.hcl:4 queue/terragrunt.hcl:3";
     let expected = [format!("4: read by 2 stacks -> {readers}")];
@@ -247,7 +249,7 @@ fn terragrunt_unit_shows_the_units_that_depend_on_it() {
     assert_eq!(lenses(UNITS, "root.hcl"), [""; 0]);
     assert_eq!(lenses(UNITS, "app/terragrunt.hcl"), [""; 0]);
 
-    // The references of one dependency on `net` are all the dependencies on it.
+    // "Find references" on a `dependency` block that points to `net` lists every such block.
     let fixture = Fixture::new(&with_cursor(UNITS, r#"dependency "vpc""#));
     let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
     let found = references(&snapshot, &path, offset, false);
@@ -255,7 +257,7 @@ fn terragrunt_unit_shows_the_units_that_depend_on_it() {
 }
 
 #[test]
-fn paths_in_a_terragrunt_unit_lead_to_their_files() {
+fn go_to_definition_on_a_path_in_a_terragrunt_unit_opens_its_file() {
     check_definitions(
         UNITS,
         &[
@@ -301,7 +303,7 @@ fn unit_block_in_a_terragrunt_stack_file_has_a_lens_and_a_definition() {
 }
 
 #[test]
-fn hard_coded_id_leads_to_the_resource_that_manages_it() {
+fn go_to_definition_on_a_hard_coded_id_opens_the_resource_that_manages_it() {
     check_definitions(
         CALLS,
         &[
@@ -322,9 +324,10 @@ fn hard_coded_name_has_a_definition_only_if_it_is_used_to_refer_to_an_object() {
             // These strings end up in `parameter_group_name`, directly or through a local.
             ("tuned\" # direct", "m/main.tf:2"),
             ("tuned\" # passed", "m/main.tf:2"),
-            // These don't, and the last one declares a name instead of referring to it.
+            // A description and an unused local refer to nothing.
             ("tuned\" # text", ""),
             ("tuned\" # unrelated", ""),
+            // This string names a new object instead of referring to one.
             ("shop-other", ""),
         ],
     );
