@@ -27,17 +27,18 @@ mod tables;
 use gantrycd_identity::{IdentityRegistry, NoIdentity, TagScheme};
 
 #[test]
-fn no_source_address_is_registered_for_two_providers() {
+fn each_provider_source_address_has_only_one_set_of_identity_rules() {
     let mut sources = IdentityRegistry::sources();
     sources.sort_unstable();
     // Strictly increasing order means that there are no duplicates.
     assert!(sources.is_sorted_by(|a, b| a < b), "{sources:?}");
 }
 
-/// `NoIdentity` says why a resource has no identity. It is stored as a name and a detail string,
-/// and the provider's tag scheme is supplied again when it is read.
+/// `NoIdentity` says why a resource has no identity. It is stored as a name and a detail string.
+/// The `TagScheme`, which holds a provider's spelling of the gantrycd tags, isn't stored, and is
+/// supplied again when the reason is read.
 #[test]
-fn reason_for_a_missing_identity_is_restored_from_its_stored_name() {
+fn reason_why_a_resource_has_no_identity_survives_serialization() {
     let scheme = TagScheme::for_provider("google");
     for reason in [
         NoIdentity::UnsupportedProvider,

@@ -63,10 +63,10 @@ fn chain() -> String {
 }
 
 /// Describes the selected part of a graph as `STACKS: EDGES`, followed by `hiding N` if N stacks
-/// are left out.
+/// are left out. An edge is written as follows:
 ///
-/// - `b→a` means that `b` depends on `a`, and `in cycle 0` that the edge is in the first cycle.
-/// - `a=b of [0]` means that `a` and `b` both manage the object of the graph's first duplicate.
+/// - `b→a`: `b` depends on `a`. `in cycle 0` is added if the edge is in the graph's first cycle.
+/// - `a=b of [0]`: `a` and `b` manage the same object, and this is the graph's first duplicate.
 #[track_caller]
 fn describe_selection(text: &str, selection: &Selection) -> Result<String, SelectionError> {
     let snapshot = Fixture::new(text).snapshot();
@@ -149,7 +149,7 @@ fn cycle_is_still_marked_when_some_of_its_stacks_are_hidden() {
 }
 
 #[test]
-fn a_glob_without_a_match_is_an_error() {
+fn stack_glob_that_is_invalid_or_matches_nothing_is_an_error() {
     let error = describe_selection(&chain(), &selection_near(&["a", "live/*"], 1)).unwrap_err();
     assert_eq!(error.to_string(), "no stack matches `live/*`");
     let error = Selection::new(&["[".to_owned()], 1, None).unwrap_err();
@@ -266,8 +266,9 @@ fn json_marks_a_duplicate_that_the_next_apply_resolves() {
     assert_eq!(duplicate["claims"][1]["source"]["path"], "b/main.tf");
 }
 
+/// The data source in `b` isn't in that stack's state yet.
 #[test]
-fn dependency_that_starts_with_the_next_apply_is_marked() {
+fn dependency_that_starts_with_the_next_apply_is_marked_in_json_svg_and_dot() {
     let arn = "arn:aws:s3:::logs";
     let text = formatdoc! {r#"
         #- a/main.tf
@@ -292,8 +293,8 @@ fn dependency_that_starts_with_the_next_apply_is_marked() {
 
 #[test]
 fn dependencies_form_a_cycle_only_if_they_exist_at_the_same_time() {
-    // `b` is about to start reading the bucket of `a`. `a` already reads that of `b`, and keeps
-    // doing so if its configuration still has this data source.
+    // `b` is about to start reading the bucket of `a`. `a` already reads the bucket of `b`, and
+    // keeps doing so only if its configuration still contains the data source `reads`.
     let reads = "data \"aws_s3_bucket\" \"b\" {}\n";
     let cycles = |reads: &str| {
         let text = formatdoc! {r#"
@@ -321,7 +322,7 @@ fn dependencies_form_a_cycle_only_if_they_exist_at_the_same_time() {
 }
 
 #[test]
-fn json_lists_the_objects_behind_each_dependency() {
+fn json_describes_each_stack_and_the_objects_behind_each_dependency() {
     let text = [stack("a", "one", &[]), stack("b", "one", &["a"])].concat();
     let document: serde_json::Value =
         serde_json::from_str(&render(&text, GraphFormat::Json)).unwrap();
@@ -356,7 +357,8 @@ fn json_lists_the_objects_behind_each_dependency() {
     assert_eq!(document["dependencies"], expected);
     let stack = &document["stacks"][1];
     assert_eq!(stack["name"], "b");
-    // `b` has two resource instances in its state, of which one manages an object.
+    // `rows` counts the resource instances in the state of `b` (its queue and its data source), and
+    // `claims` those that manage an object (the queue).
     assert_eq!((&stack["rows"], &stack["claims"]), (&2.into(), &1.into()));
     assert_eq!(stack["state"]["path"], "b/terraform.tfstate");
     assert_eq!(stack["source"]["path"], "b/main.tf");

@@ -1,7 +1,8 @@
 //! Tests and shared helpers for renaming a symbol.
 //!
-//! In a fixture, `#- path` starts a file and `$0` is the cursor. `«old»` marks an occurrence that
-//! should be renamed, and `‹before→after›` marks any other expected edit.
+//! In a fixture, `#- path` starts a file and `$0` is the cursor. The child modules also use `«old»`
+//! to mark an occurrence that should be renamed, and `‹before→after›` to mark any other expected
+//! edit.
 
 mod modules;
 mod moves;

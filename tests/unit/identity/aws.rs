@@ -1,7 +1,16 @@
 //! Tests for deriving the identity of AWS resources from their ARNs and tags. An identity is an
-//! object's ID plus an optional realm, a tag that keeps equal IDs apart. A series of rules is tried
-//! for each resource instance (a row), until one finds its identity or a reason why it has none. An
-//! ID is *unanchored* if it may not be unique, and *foreign* if it belongs to another object.
+//! object's ID plus an optional realm, a tag that keeps equal IDs apart.
+//!
+//! A series of named rules is tried for each resource instance in the state (a `StateRow`), until
+//! one finds its identity or a reason why it has none. In those reasons, *unanchored* means that
+//! the ID may not be unique, and *foreign* that it belongs to another object.
+//!
+//! Each line passed to `check_identities` is a resource in the state, and after `=>` its identity,
+//! or `REASON by RULE` if it has none. On the left:
+//!
+//! - `arn=` and `.NAME=` set attributes, and `␣` is a space.
+//! - `@KEY=` sets a key of the *resource identity*, a separate record that Terraform keeps.
+//! - `all-realm=` sets the realm tag in `tags_all`.
 
 mod arn;
 mod parents;
@@ -14,10 +23,7 @@ use gantrycd_identity::{
 use gantrycd_support::fixture::check_identities;
 use indoc::indoc;
 
-/// Each line is a resource in the state, and after `=>` its identity, or `REASON by RULE` if it has
-/// none. `@KEY=` sets a key of the resource identity that Terraform records, `arn=` and `.NAME=`
-/// set attributes, `all-realm=` sets the realm in `tags_all`, and `␣` is a space. `HERE` sets the
-/// account and region keys, and `PREFIX` is how they appear in an ID.
+/// `HERE` stands for the account and region keys, and `PREFIX` for how they appear in an ID.
 #[test]
 fn types_without_their_own_arn_are_identified_by_other_attributes() {
     let check = |table: &str| {
@@ -34,7 +40,7 @@ fn types_without_their_own_arn_are_identified_by_other_attributes() {
         aws_secretsmanager_secret_version.x HERE @secret_id=s @version_id=v => PREFIX:secret_id=s&version_id=v
         aws_route53_zone_association.x @account_id=111122223333 @zone_id=Z @vpc_id=v => aws:111122223333::vpc_id=v&zone_id=Z
     "});
-    // It may not be unique if the key that names the object is empty or missing.
+    // The resource identity may not be unique if the key that names the object is empty or missing.
     check(indoc! {"
         aws_cloudwatch_log_resource_policy.x HERE @policy_name= => unanchored-identity by terraform-identity
         aws_s3_bucket_policy.x HERE                             => unanchored-identity by terraform-identity
@@ -107,7 +113,7 @@ fn queue_policy_is_identified_only_by_a_valid_sqs_url() {
 const AWS: &str = "registry.terraform.io/hashicorp/aws";
 const ROLE: &str = "arn:aws:iam::111122223333:role/r";
 
-/// Returns tags with these values for the identity tag and the realm tag.
+/// Returns tags with these values for the identity tag, which declares an ID, and the realm tag.
 fn tags(identity: Option<&str>, realm: Option<&str>) -> RowTags {
     RowTags {
         identity: identity.map(Into::into),
@@ -156,7 +162,8 @@ fn checked_outcome(row: &StateRow, ignored: bool) -> String {
 }
 
 /// Each case is the resource's own tags, the provider's default tags, and the outcome. Tags are
-/// written as `[identity, realm]`.
+/// written as `[identity, realm]`. `SENSITIVE` is the text that replaces a sensitive value when a
+/// state is read.
 #[test]
 fn identity_and_realm_tags_override_the_arn_or_opt_out() {
     let role = |own: [Option<&str>; 2], default: [Option<&str>; 2]| {
@@ -257,6 +264,7 @@ fn first_matching_identity_rule_takes_precedence() {
     );
     row.attributes.tags = None;
     row.attributes.tags_all = None;
+    // An event target's `arn` names the object that it invokes.
     assert_eq!(outcome(&row), "foreign-arn");
 }
 
@@ -269,8 +277,10 @@ fn rule_trace_lists_the_values_that_each_rule_consulted() {
         Some(tags(None, Some("default"))),
     );
     row.attributes.others = [("catalog_id", "111122223333")].into_iter().collect();
-    // Describes each rule as `RULE: SOURCE VALUE, …`, with `!` after a source that was decisive.
-    // Rules that weren't reached are listed by name only. `ignored` adds an ignore comment.
+    // Describes each rule as `RULE: FIELD VALUE, …`, listing the fields of the resource that it
+    // consulted. `!` marks a field that was decisive, and the value of an absent field is a phrase
+    // such as "no identity tag". Rules that weren't reached are listed by name only. `ignored` adds
+    // an ignore comment.
     let describe_trace = |row: &StateRow, ignored| {
         let trace = IdentityRegistry::built_in()
             .rule_input(row, ignored)
@@ -294,16 +304,16 @@ fn rule_trace_lists_the_values_that_each_rule_consulted() {
         let not_reached = trace.unreached_rules.iter().map(|it| it.name.to_owned());
         steps.chain(not_reached).collect::<Vec<_>>()
     };
-    let no_id = "tags no identity tag, tags_all no identity tag";
+    let no_identity_tag = "tags no identity tag, tags_all no identity tag";
     assert_eq!(
         describe_trace(&row, false),
         [
             "provider: provider! registry.terraform.io/hashicorp/aws",
             "comment: comment none that applies",
-            &format!("opt-out-tag: {no_id}"),
-            &format!("default-tags-id: {no_id}"),
+            &format!("opt-out-tag: {no_identity_tag}"),
+            &format!("default-tags-id: {no_identity_tag}"),
             "realm: tags! own, tags_all default",
-            &format!("declared-id: {no_id}"),
+            &format!("declared-id: {no_identity_tag}"),
             "terraform-identity: type! aws_glue_connection",
             "foreign-arn: type! aws_glue_connection",
             "other-catalog: type! aws_glue_connection, catalog_id! 111122223333, \
@@ -337,7 +347,8 @@ fn rule_trace_lists_the_values_that_each_rule_consulted() {
         describe_trace(&row, false)[realm_rule],
         "realm: tags absent or null, tags_all! default"
     );
-    // Without `tags_all`, the `tags` argument may mean something else, so it isn't used.
+    // This type has no `tags_all`. Its `tags` argument may then mean something else, so it isn't
+    // used.
     row.address = Address::parse("aws_inspector_resource_group.g").unwrap();
     row.attributes.tags_all = None;
     assert_eq!(

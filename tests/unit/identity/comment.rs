@@ -153,8 +153,9 @@ fn misspelled_ignore_comments_explain_the_mistake() {
     }
 }
 
+/// Each case is a comment, and the value of `ignore` that its author evidently meant.
 #[test]
-fn misspelled_ignore_comments_report_the_intended_value_if_it_is_clear() {
+fn true_or_false_is_suggested_for_a_misspelled_ignore_comment_only_if_the_intent_is_clear() {
     for (comment, expected) in [
         ("# gantrycd.resource-identity: ignore=true", Some(true)),
         (
@@ -189,8 +190,8 @@ fn misspelled_ignore_comments_report_the_intended_value_if_it_is_clear() {
     }
 }
 
-/// Each case is a comment, split into the directive and the text around it, and the intended value
-/// of `ignore`.
+/// Each case is the text before the directive, the directive, the text after it, and the intended
+/// value of `ignore`.
 #[test]
 fn abbreviated_ignore_comments_are_reported_as_misspelled() {
     for (before, form, after, expected) in [

@@ -89,8 +89,9 @@ fn object_that_the_provider_never_deletes_is_forgotten_instead_of_destroyed() {
     }
 }
 
-/// Each case is a record's name and type, and the action with and without its zone in the state.
-/// Without the zone, we can't tell whether an NS record is at the apex.
+/// A zone's own SOA and NS records, at its apex, can't be deleted. Each case is a record's name and
+/// type, and the action with and without its zone in the state. Without the zone, we can't tell
+/// whether an NS record is at the apex.
 #[test]
 fn apex_soa_and_ns_records_are_forgotten_but_other_records_are_destroyed() {
     // These return two state lines: the record, and its zone `example.com`.

@@ -8,8 +8,9 @@ use gantrycd_support::fixture::{Fixture, check_identities};
 use indoc::{formatdoc, indoc};
 
 /// Stack `a` imports a network with the same ID as the one in stack `b`. Each case is an argument
-/// for `a`'s provider block. A universe is a separate Google cloud with its own domain, so an equal
-/// ID there is a different object.
+/// for `a`'s provider block, and whether both stacks then manage the same object (a *duplicate*). A
+/// universe is a separate Google cloud with its own domain, so an equal ID there is a different
+/// object. In the fixture, `#- path` starts a file.
 #[test]
 fn import_through_another_universe_domain_or_an_emulator_is_not_a_duplicate() {
     let network = r#"resource "google_compute_network" "n" {}"#;

@@ -1,9 +1,15 @@
 //! Tests for building an object's ID from a resource's arguments, both to predict a new resource's
 //! ID and to detect edits that replace an existing object. A type's *ID form* is the pattern for
-//! its IDs.
+//! its IDs, with placeholders such as `{name}`.
 //!
 //! In the fixtures, `#- path` starts a file. A state line is an address followed by attributes
-//! (`.id=…`, `arn=…`), and `var.x` is always unknown. See [`expand`] for the abbreviations.
+//! (`.id=…`, `arn=…`), and `var.x` is always unknown. These abbreviations keep each case on one
+//! line:
+//!
+//! - `; ` is a line break.
+//! - `SUBSCRIPTION_ID` is an Azure subscription's GUID, and `SUBSCRIPTION_PATH` is
+//!   `/subscriptions/GUID`.
+//! - `IN_GROUP/` is the start of an ID in that subscription's resource group `rg`.
 
 use gantrycd_identity::internals::{IdForm, NormalForm, RecordedNames};
 use gantrycd_identity::replacement::ComparedArgument;
@@ -23,9 +29,7 @@ const GOOGLE: &str = r#"project = "acme-prod"; region = "eu1"; zone = "eu1-b""#;
 /// The default arguments for the Azure provider block.
 const AZURE: &str = r#"subscription_id = "SUBSCRIPTION_ID""#;
 
-/// Expands the abbreviations that keep each case on one line. `; ` is a line break,
-/// `SUBSCRIPTION_ID` and `SUBSCRIPTION_PATH` are an Azure subscription's GUID and
-/// `/subscriptions/GUID`, and `IN_GROUP/` is the start of an ID in its resource group `rg`.
+/// Expands the abbreviations listed at the top of this file.
 fn expand(text: &str) -> String {
     text.replace("; ", "\n")
         .replace(
@@ -187,7 +191,7 @@ fn azure_ids_are_predicted_from_arguments() {
 /// These ID forms come from `ids.json`. They apply whether or not the type also has a handwritten
 /// table entry.
 #[test]
-fn ids_are_predicted_for_types_in_the_generated_tables() {
+fn azure_and_google_ids_are_predicted_from_the_generated_id_patterns() {
     let azure = indoc! {r#"
         eventgrid_system_topic name = "t"; resource_group_name = "rg" => IN_GROUP/EventGrid/systemTopics/t
         eventgrid_system_topic name = "t"; resource_group_name = var.x => -
@@ -207,7 +211,7 @@ fn ids_are_predicted_for_types_in_the_generated_tables() {
 /// No provider block names the subscription, so the ID of `new` can only be predicted if the
 /// existing groups `a` and `b` are in the same one.
 #[test]
-fn subscription_is_inferred_from_state_only_if_all_resources_agree() {
+fn azure_subscription_is_inferred_from_state_only_if_all_resources_agree() {
     let blocks = indoc! {r#"
         resource "azurerm_resource_group" "new" { name = "new" }
         resource "azurerm_resource_group" "a" { name = "a" }
@@ -230,7 +234,7 @@ fn subscription_is_inferred_from_state_only_if_all_resources_agree() {
 /// A topic named `prod` shows that the stack isn't applied with the default `dev`, so the new
 /// bucket's name can't be predicted from that default.
 #[test]
-fn variable_defaults_are_not_used_if_an_id_in_state_contradicts_them() {
+fn no_id_is_predicted_from_a_variable_default_that_a_name_in_state_contradicts() {
     for (recorded, predicted_count) in [("dev", 1), ("prod", 0)] {
         let text = formatdoc! {r#"
             #- a/main.tf
@@ -244,8 +248,9 @@ fn variable_defaults_are_not_used_if_an_id_in_state_contradicts_them() {
     }
 }
 
+/// A topic in `us-east-1` shows that the stack isn't applied with the default region.
 #[test]
-fn variable_defaults_are_not_used_if_a_region_in_state_contradicts_them() {
+fn no_id_is_predicted_from_a_variable_default_that_a_region_in_state_contradicts() {
     for (recorded, predicted_count) in [("eu-west-1", 1), ("us-east-1", 0)] {
         let text = formatdoc! {r#"
             #- a/main.tf
@@ -260,7 +265,7 @@ fn variable_defaults_are_not_used_if_a_region_in_state_contradicts_them() {
     }
 }
 
-/// Each `^^^` line expects a finding on the line above. `fails` is a fragment of its message.
+/// Each `^^^` line expects a finding on the line above, whose message says that the apply `fails`.
 #[test]
 fn duplicate_bucket_name_is_reported_even_without_state() {
     check(indoc! {r#"
@@ -417,6 +422,7 @@ fn renaming_an_azure_resource_forces_replacement() {
     check_replacements("azurerm", AZURE, table);
 }
 
+/// Checks each ID form in the generated `ids.json` tables.
 #[test]
 fn generated_id_patterns_use_only_arguments_that_force_replacement() {
     for name in types_with_generated_form() {
@@ -428,6 +434,7 @@ fn generated_id_patterns_use_only_arguments_that_force_replacement() {
             "{name}"
         );
         let force_new_arguments = ComparedArgument::list(Mode::Managed, name);
+        // Go through the arguments that the ID is built from. `forms` says how each is normalized.
         let parts = resource_type.id.iter().flat_map(|form| &form.parts);
         for (path, forms) in parts.flat_map(|(_, template)| template.attributes()) {
             assert!(
@@ -496,7 +503,7 @@ fn aws_arns_are_predicted_from_arguments() {
 
 #[test]
 fn id_pattern_can_read_arguments_in_nested_blocks() {
-    // `=default` is the constant to use if the namespace isn't set.
+    // The namespace is `metadata.namespace` or, if that isn't set, the constant `default`.
     let form = IdForm::try_from("things/{metadata.namespace, =default}/{metadata.name}").unwrap();
     // `add_names` needs a `'static` form.
     let form = Box::leak(Box::new(form));
@@ -506,6 +513,7 @@ fn id_pattern_can_read_arguments_in_nested_blocks() {
             Value::text(name),
         )])])
     };
+    // Build the ID for `metadata { name = "a" }`, looking up each `metadata.…` path in that block.
     let id = form.fill(&|input| match input {
         KeyInput::Attribute(path) => at_path(&metadata_block("a"), split_path(path).1),
         _ => unreachable!(),

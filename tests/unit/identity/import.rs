@@ -1,6 +1,11 @@
 //! Tests for building the ID that an `import` block needs from a resource instance in the state (a
-//! `StateRow`), and for refusing to when the ID is unknown, secret or unsafe to import. `hunter2`
-//! stands for a secret that must never be stored. An inventory is our cached copy of a state.
+//! `StateRow`), and for refusing to when the ID is unknown, secret or unsafe to import.
+//!
+//! `import_id` uses the state alone. `import_id_for_block` also takes a callback that looks up the
+//! arguments of the `resource` block to import into, which the tests call the *new block*.
+//!
+//! `hunter2` stands for a secret that must never be stored. An *inventory* is our cached copy of a
+//! state.
 
 use std::time::UNIX_EPOCH;
 
@@ -20,7 +25,8 @@ fn parse(file: &Json) -> State {
     state::read(file.to_string().as_bytes()).unwrap()
 }
 
-/// Reads a state with one resource, which marks the attribute named by `sensitive`.
+/// Reads a state with one resource, in which the attribute named by `sensitive` is marked as
+/// sensitive.
 fn read_state(resource_type: &str, attributes: &Json, sensitive: &str) -> State {
     let marks = json!([[{ "type": "get_attr", "value": sensitive }]]);
     let instance = json!({ "attributes": attributes, "sensitive_attributes": marks });
@@ -29,8 +35,9 @@ fn read_state(resource_type: &str, attributes: &Json, sensitive: &str) -> State 
     ] }))
 }
 
-/// Converts a state with one resource to cached state.
+/// Converts a state with one resource to an inventory.
 fn write_inventory(state: &State) -> Json {
+    // An inventory also records each resource's identity.
     let verdict = RowVerdict {
         identity: IdentityRegistry::built_in().claim(&state.rows.unpack_all()[0].row, false),
         looks_up: None,
@@ -109,7 +116,7 @@ fn cached_by_older_release(resource_type: &str, attributes: &Json) -> StateRow {
 }
 
 #[test]
-fn import_id_preserves_the_spelling_in_the_state() {
+fn import_id_is_built_from_state_attributes_without_changing_their_case() {
     let group = "/subscriptions/s/resourceGroups/Shop";
     let queue = "https://sqs.cn-north-1.amazonaws.com.cn/111122223333/Jobs";
     for (resource_type, attributes, expected) in [
@@ -171,7 +178,7 @@ fn import_id_preserves_the_spelling_in_the_state() {
 }
 
 #[test]
-fn a_type_without_a_safe_import_is_refused() {
+fn import_is_refused_with_a_reason_if_it_is_unsupported_harmful_or_has_no_known_id() {
     let refusal = |resource_type| import_id(resource_type, &json!({ "id": "a" })).unwrap_err();
     // We don't know the format of these types' import IDs.
     for resource_type in ["aws_new_type", "acme_thing", "google_new_iam_member"] {
@@ -190,7 +197,7 @@ fn a_type_without_a_safe_import_is_refused() {
 }
 
 #[test]
-fn type_from_an_unknown_provider_with_a_familiar_name_has_no_import_id() {
+fn type_has_no_import_id_if_it_comes_from_an_unknown_provider_with_the_same_name() {
     let mut row = cached_by_older_release("postgresql_database", &json!({ "name": "shop" }));
     assert_eq!(row.import_id().unwrap(), "shop");
     row.provider = "registry.terraform.io/acme/postgresql".into();
@@ -200,8 +207,7 @@ fn type_from_an_unknown_provider_with_a_familiar_name_has_no_import_id() {
 #[test]
 fn import_is_refused_if_the_block_sets_an_argument_that_import_ignores() {
     let row = cached_by_older_release("vault_policy", &json!({ "name": "read" }));
-    // The callback looks up the arguments of the new `resource` block, which sets at most
-    // `namespace`.
+    // The new block sets at most `namespace`.
     let id_with_namespace = |namespace: Option<&'static str>| {
         row.import_id_for_block(&|name| known(namespace.filter(|_| name == "namespace")))
     };
@@ -243,7 +249,7 @@ fn import_is_refused_if_the_id_would_contain_a_sensitive_value() {
 
 /// Values that may identify a person are only kept as hashes, so the state alone isn't enough.
 #[test]
-fn import_id_with_a_hashed_personal_name_needs_the_name_from_the_new_block() {
+fn import_id_that_names_a_person_needs_the_name_from_the_configuration() {
     let member = "user:hunter2@Example.com";
     let grant = json!({ "project": "p", "role": "r", "member": member });
     let refusal = Err(ImportRefusal::Personal("member"));
@@ -267,17 +273,17 @@ fn import_id_with_a_hashed_personal_name_needs_the_name_from_the_new_block() {
 }
 
 #[test]
-fn older_cached_state_yields_an_import_id_only_if_it_has_the_needed_attributes() {
-    // A route's attributes were already cached in order to detect overlapping routes. Cached state
-    // that is even older lacks them.
+fn state_cached_by_an_older_release_yields_an_import_id_only_if_it_has_the_attributes() {
+    // Older releases already cached a route's attributes, in order to detect overlapping routes.
     let route = json!({ "route_table_id": "rtb-1", "destination_ipv6_cidr_block": "::/0" });
     let mut route = cached_by_older_release("aws_route", &route);
     assert_eq!(route.import_id().unwrap(), "rtb-1_::/0");
+    // Releases that are older still lack those attributes too.
     route.attributes.missing.overlaps = true;
     assert_eq!(route.import_id(), Err(ImportRefusal::NotStored));
 
-    // The last column is the result for a new block that sets no arguments, which makes a missing
-    // optional attribute irrelevant.
+    // The state alone isn't enough for these types. The last column is the result for a new block
+    // that sets no arguments, which helps if only an optional attribute is missing.
     for (resource_type, attributes, for_plain_block) in [
         (
             "aws_s3_bucket_versioning",
@@ -306,6 +312,7 @@ fn every_entry_in_the_generated_import_tables_can_be_loaded() {
 
 #[test]
 fn encryption_keys_and_data_stores_have_an_import_id_or_a_reason_to_refuse() {
+    // `load_all_rows` lists the built-in resource types.
     let types = load_all_rows().filter(|(_, entry)| entry.holds_data || entry.is_key);
     for (name, entry) in types {
         let mut rules = entry.import.iter();

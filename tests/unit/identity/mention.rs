@@ -1,6 +1,8 @@
-//! Tests for finding mentions: IDs and names in a resource's attributes that suggest it uses
-//! another object. Mentions are only kept as hashes. A `StateRow` is one resource instance in the
-//! state.
+//! Tests for finding *mentions*: IDs and names in a resource's attributes that suggest it uses
+//! another object. Mentions are only kept as hashes, and are matched against the IDs that other
+//! resources *own*. The last tests read both from a saved plan.
+//!
+//! A `StateRow` is one resource instance in the state.
 
 mod keys;
 mod names;
@@ -76,7 +78,7 @@ fn id_hashes_are_stable_across_releases() {
 }
 
 #[test]
-fn strings_that_do_not_name_one_object_are_not_mentions() {
+fn wildcards_and_strings_that_only_resemble_ids_are_not_treated_as_object_ids() {
     for text in [
         // These only resemble a short EC2 ID, which has a known prefix and 8 or 17 hexadecimal
         // digits.
@@ -116,7 +118,7 @@ fn strings_that_do_not_name_one_object_are_not_mentions() {
 
 /// Each line lists several ways to refer to one object, and no two lines may share a hash.
 #[test]
-fn all_spellings_of_an_id_have_the_same_hash() {
+fn equivalent_arns_or_urls_of_one_object_have_the_same_id_hash() {
     let table = "
         arn:aws:s3:::logs arn:aws:s3:::logs/* arn:aws:s3:::logs/a/${aws:username}
         arn:aws:logs:r:1:log-group:/a/b arn:aws:logs:r:1:log-group:/a/b:* arn:aws:logs:r:1:log-group:/a/b:log-stream:*
@@ -143,16 +145,17 @@ fn all_spellings_of_an_id_have_the_same_hash() {
 }
 
 #[test]
-fn dynamodb_stream_arn_also_mentions_its_table() {
+fn dynamodb_stream_arn_refers_to_both_the_stream_and_its_table() {
     let stream = format!("{TABLE}/stream/2026-01-01T00:00:00.000");
     assert_eq!(hashes(&stream), [hash(TABLE), hash(&stream)]);
     assert_ne!(hash(TABLE), hash(&stream));
 }
 
-/// The kind says how strongly the resource depends on the role: a `Permission` stays valid without
-/// it, a `Use` needs it, and a `Binding` breaks even if it is recreated.
+/// Each case is a statement, and the kind of its mention of the role, if it has one. The kind says
+/// how strongly the resource depends on the role: a `Permission` stays valid without it, a `Use`
+/// needs it, and a `Binding` breaks even if the role is recreated.
 #[test]
-fn id_in_a_json_document_is_a_mention_only_if_the_document_depends_on_it() {
+fn arn_in_a_json_policy_is_a_reference_unless_it_is_denied_excluded_or_a_comment() {
     use MentionKind::{Permission, Use};
     let condition = |operator: &str| json!({ operator: {"aws:SourceArn": ROLE} });
     for (statement, expected) in [
@@ -210,9 +213,9 @@ fn id_in_a_json_document_is_a_mention_only_if_the_document_depends_on_it() {
 }
 
 #[test]
-fn own_ids_and_ids_in_tags_or_descriptions_are_not_mentions() {
-    // `id` and `arn` are the function's own, as is the dead letter target, and the provider
-    // computes `signing_job_arn`.
+fn only_attributes_that_use_another_object_are_recorded_as_references() {
+    // `id` and `arn` are the function's own IDs, and the dead letter target repeats that ARN. Tags
+    // and the description only describe, and the provider computes `signing_job_arn`.
     let function = "arn:aws:lambda:eu-west-1:111122223333:function:f";
     let attributes = json!({
         "id": ROLE, "arn": function, "role": ROLE, "description": ROLE, "signing_job_arn": ROLE,
@@ -235,6 +238,7 @@ fn own_ids_and_ids_in_tags_or_descriptions_are_not_mentions() {
         2
     );
     assert_eq!(attributes_with_mentions("terraform_data", network), [""; 0]);
+    // A nested `description` isn't a mention either.
     let zone = json!({"vpc": [{"vpc_id": "vpc-0123abcd", "description": ROLE}]});
     assert_eq!(attributes_with_mentions("aws_route53_zone", zone), ["vpc"]);
     // `not_scopes` lists exclusions.
@@ -246,8 +250,9 @@ fn own_ids_and_ids_in_tags_or_descriptions_are_not_mentions() {
 }
 
 #[test]
-fn mention_is_found_next_to_invalid_utf8_and_out_of_range_numbers() {
-    // `LATIN` and `HUGE` are placeholders for values that `serde_json` can't represent.
+fn referenced_arn_is_found_in_state_with_invalid_utf8_and_out_of_range_numbers() {
+    // `serde_json` can't write these values, so the state is patched afterwards: `LATIN` becomes
+    // `café` in Latin-1, and `HUGE` the number `1e999`.
     let line = format!("aws_lambda_function.a .layers[]=LATIN,HUGE,{ROLE}");
     let text = state_json("", &line).replace("\"HUGE\"", "1e999");
     let (before, after) = text.split_once("LATIN").unwrap();
@@ -261,7 +266,7 @@ fn mention_is_found_next_to_invalid_utf8_and_out_of_range_numbers() {
 }
 
 #[test]
-fn mentions_are_found_in_legacy_flat_attributes() {
+fn referenced_ids_are_found_in_legacy_flat_state_attributes() {
     let flat = json!({
         "vpc_config.0.subnet_ids.4711": SUBNET, "tags.a": ROLE,
     });
@@ -283,7 +288,7 @@ fn mentions_are_found_in_legacy_flat_attributes() {
 }
 
 #[test]
-fn data_source_mentions_its_results_but_not_its_filters() {
+fn data_source_refers_to_the_ids_in_its_results_but_not_in_its_filters() {
     let attributes =
         json!({"id": "eu-west-1", "ids": [SUBNET], "filter": [{"values": ["vpc-0123abcd"]}]});
     let row = read_instance("data", "aws_subnets", json!({ "attributes": attributes }));
@@ -298,11 +303,10 @@ fn data_source_mentions_its_results_but_not_its_filters() {
     );
 }
 
-/// Each line is a resource instance (see [`read_row`]), followed by the IDs that it owns, which are
-/// those that other resources can mention. A policy or association that reuses its parent's ID owns
-/// none.
+/// Each line is a resource instance (see [`read_row`]), and after `=>` the IDs that it owns. A
+/// policy or association that reuses its parent's ID owns none.
 #[test]
-fn id_borrowed_from_a_parent_object_is_not_owned_by_the_resource() {
+fn resource_owns_its_ids_unless_it_reuses_those_of_its_parent_object() {
     let table = format!(
         "aws_subnet.a arn=arn:aws:ec2:r:1:subnet/{SUBNET} => arn:aws:ec2:r:1:subnet/{SUBNET} {SUBNET}
         aws_nat_gateway.a .id=nat-0123abcd => nat-0123abcd
@@ -366,7 +370,7 @@ fn read_change(
 }
 
 #[test]
-fn plan_records_mentions_before_and_after_a_change() {
+fn saved_plan_yields_the_ids_that_a_resource_refers_to_before_and_after_a_change() {
     let (recorded, change) = read_change(
         "aws_lambda_function",
         json!({
@@ -385,7 +389,7 @@ fn plan_records_mentions_before_and_after_a_change() {
 }
 
 #[test]
-fn plan_lists_the_ids_that_stop_existing_after_a_change() {
+fn saved_plan_yields_the_ids_that_stop_existing_after_a_change() {
     // Returns the IDs that a planned change makes invalid.
     let lost = |resource_type: &str, actions: &[&str], before: &Value, after: Value| {
         let change = json!({"actions": actions, "before": before, "after": after});
@@ -426,7 +430,7 @@ fn plan_lists_the_ids_that_stop_existing_after_a_change() {
 /// An echo is an attribute that the provider populates from other resources, such as a security
 /// group's separately managed rules.
 #[test]
-fn attributes_filled_in_from_other_resources_are_recognized() {
+fn attributes_that_the_provider_fills_in_from_other_resources_are_recognized() {
     assert!(is_echo("aws_security_group", "ingress") && is_echo("aws_sqs_queue", "policy"));
     assert!(!is_echo("aws_security_group", "vpc_id") && !is_echo("aws_sqs_queue_policy", "policy"));
 }

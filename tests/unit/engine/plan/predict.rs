@@ -42,8 +42,8 @@ fn changes(configuration: &str, state: &str) -> Vec<Change> {
         .collect()
 }
 
-/// Returns the predicted change for the only resource in `state`, if its block contains `arguments`
-/// and is followed by `more`.
+/// Returns the predicted change for the only resource in `state`, which must be named `x`. Its
+/// block contains `arguments`, and `more` is the rest of the configuration.
 fn change(state: &str, arguments: &str, more: &str) -> Change {
     let (resource_type, _) = state.split_once('.').unwrap();
     let configuration = formatdoc! {r#"
@@ -74,7 +74,7 @@ fn check_causes(state: &str, cases: &[(&str, Action, &str)]) {
 }
 
 #[test]
-fn replacement_or_destruction_names_the_argument_that_causes_it() {
+fn predicted_replacement_or_destruction_names_the_argument_that_causes_it() {
     // The state has instance 1 of an object with the key `b/c` in the bucket `a`. The provider
     // removes extra slashes from a key.
     check_causes(
@@ -176,7 +176,8 @@ fn iam_user_is_renamed_in_place_but_a_role_is_replaced() {
             ),
         ],
     );
-    // A tainted user is replaced anyway, and a role can't be renamed.
+    // A tainted user is replaced anyway. So is a role with the same name and path, because roles
+    // can't be renamed.
     for replaced in [format!("{user} tainted"), user.replace("user", "role")] {
         check_causes(&replaced, &[(r#"name = "ci""#, Replace, "`path` changes")]);
     }
@@ -201,7 +202,7 @@ fn omitting_an_argument_that_the_provider_computes_is_not_a_change() {
 }
 
 #[test]
-fn name_is_compared_even_if_the_id_also_has_generated_parts() {
+fn renaming_forces_replacement_even_if_the_name_is_only_part_of_the_object_id() {
     // Each object is called `shop-db`, which is only one part of its ID.
     for state in [
         "aws_secretsmanager_secret.x \
@@ -232,6 +233,7 @@ fn end_of_a_secret_name_is_not_mistaken_for_its_random_suffix() {
 
 #[test]
 fn equivalent_spellings_of_a_dns_name_do_not_force_replacement() {
+    // The state may hold the record's short name or its full name.
     for recorded in ["www", "www.shop.test"] {
         let state = format!(
             "aws_route53_record.x @account_id=111122223333 @zone_id=Z @type=A @name={recorded}"
@@ -291,7 +293,8 @@ fn partly_unknown_name_forces_replacement_if_its_known_parts_differ() {
 }
 
 #[test]
-fn partly_unknown_name_is_still_compared_after_passing_into_a_module() {
+fn partly_unknown_name_passed_into_a_module_can_still_force_replacement() {
+    // The name in the state is `/shop/app`, so it can't end in `/web`.
     for (suffix, expected) in [("web", Replace), ("app", Keep)] {
         let files = formatdoc! {r#"
             variable "p" {{}}
@@ -310,7 +313,7 @@ fn partly_unknown_name_is_still_compared_after_passing_into_a_module() {
 }
 
 #[test]
-fn action_is_unknown_if_the_provider_region_or_account_differs_from_the_state() {
+fn planned_action_is_unknown_if_the_provider_region_or_account_differs_from_the_state() {
     // The log group is in `eu-west-1`, in account 111122223333. Each case is the body of the
     // provider block, that of the resource, and the action.
     for (provider, arguments, expected) in [
@@ -341,8 +344,8 @@ fn unset_provider_region_is_inferred_from_resources_in_the_state() {
     let two_regions = format!("{LOGS}\naws_vpc.v arn=arn:aws:ec2:us-east-1:111122223333:vpc/v");
     let role = "aws_iam_role.r arn=arn:aws:iam::111122223333:role/r";
     let recorded_region = format!("{role}\ndata.aws_region.r .id=eu-west-1");
-    // The provider sets no region. Each case is some blocks, their state, and whether they reveal
-    // it.
+    // The provider sets no region. Each case is some blocks, their state, and whether the
+    // provider's region can be inferred from them.
     for (blocks, state, is_known) in [
         (logs, LOGS, true),
         // A resource that sets its own region, or has no block, says nothing about the provider.
@@ -402,6 +405,8 @@ fn unset_provider_region_is_inferred_from_resources_in_the_state() {
 
 #[test]
 fn creating_an_existing_object_fails_or_adopts_it_depending_on_the_type() {
+    // Each case is the type of a new resource, an extra argument, and what the apply does if the
+    // object already exists.
     for (resource_type, more, expected) in [
         ("sqs_queue", "", Some(OnConflict::AdoptsIfEqual)),
         ("cloudwatch_event_rule", "", Some(OnConflict::Adopts)),
@@ -426,8 +431,9 @@ fn creating_an_existing_object_fails_or_adopts_it_depending_on_the_type() {
 }
 
 #[test]
-fn prevent_destroy_is_cited_only_if_it_blocks_a_destruction() {
-    // The plan fails if it would destroy or replace the log group. The object is kept either way.
+fn prevent_destroy_is_the_reason_for_keeping_an_object_only_if_it_blocks_a_destroy() {
+    // Each case is the log group's arguments, and whether `prevent_destroy` makes the plan fail, as
+    // it does for a destroy or a replacement. The object is kept either way.
     for (arguments, fails) in [("count = 0", true), (r#"name = "new""#, true), ("", false)] {
         let arguments = format!("{arguments}\nlifecycle {{ prevent_destroy = true }}");
         let change = change(LOGS, &arguments, PROVIDER);
@@ -437,7 +443,7 @@ fn prevent_destroy_is_cited_only_if_it_blocks_a_destruction() {
 }
 
 #[test]
-fn removed_resource_keeps_its_identity_only_if_the_action_is_unknown() {
+fn removed_resource_loses_its_identity_unless_its_deletion_is_uncertain() {
     for (resource_type, action, identity) in [
         // The provider never deletes a default security group, but may delete a default VPC.
         ("aws_default_security_group", Forget, IdentityAfter::Gone),
@@ -540,6 +546,7 @@ fn import_block_in_a_child_module_is_predicted_as_an_import() {
 fn dashboard_is_identified_by_its_arn_if_state_has_no_resource_identity() {
     let arn = "arn:aws:cloudwatch::111122223333:dashboard/d";
     let identity = "@account_id=111122223333 @region=eu-west-1 @dashboard_name=d";
+    // Each case is the dashboard's attributes in the state, and the ID derived from them.
     for (attributes, expected) in [
         (format!(".dashboard_arn={arn}"), Some(arn)),
         (
@@ -559,9 +566,9 @@ fn dashboard_is_identified_by_its_arn_if_state_has_no_resource_identity() {
 }
 
 #[test]
-fn missing_block_is_attributed_to_terragrunt_or_to_an_unreadable_file() {
-    // The log group has no block, but each of these files could be hiding one. A case is the file's
-    // name and content, and the end of the explanation.
+fn prediction_explains_that_terragrunt_or_an_unreadable_file_may_hide_a_resource_block() {
+    // The log group has no block, but each of these files could be hiding one. Each case is a file
+    // (its name on the first line, and then its content), and the end of the explanation.
     for (file, expected) in [
         (
             indoc! {r#"

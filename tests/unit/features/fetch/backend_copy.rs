@@ -1,8 +1,9 @@
 //! Tests for copying a stack's backend configuration, so that its state can be fetched from another
 //! directory.
 //!
-//! In a fixture, `#- path` starts a file. `#- x` creates an empty file, so that the value `"x"` can
-//! be a path. Each copy of a file has a sequence number in its name.
+//! In a fixture, `#- path` starts a file. A string is only treated as a path if that file exists,
+//! so some fixtures end in `#- x`, an empty file called `x`. The copies of the stack's files are
+//! numbered, as in `000_main.tf`.
 
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
@@ -22,7 +23,7 @@ fn copy(text: &str) -> Option<String> {
 }
 
 #[test]
-fn relative_file_paths_become_absolute_in_the_copy() {
+fn relative_file_paths_become_absolute_in_the_copied_backend() {
     let text = indoc! {r#"
         #- main.tf
         terraform {
@@ -67,7 +68,7 @@ fn json_backend_is_copied_as_json() {
 }
 
 #[test]
-fn variables_used_by_encryption_are_copied_unless_a_tfvars_file_sets_them() {
+fn variables_used_by_state_encryption_are_copied_but_a_tfvars_value_prevents_the_copy() {
     let text = indoc! {r#"
         #- a.tf
         terraform {

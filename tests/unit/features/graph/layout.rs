@@ -83,6 +83,7 @@ fn lay_out_and_check(text: &str) -> Layout {
 
 #[test]
 fn boxes_do_not_overlap_in_random_graphs() {
+    // Each case is the number of stacks, and how many others each of them reads.
     for (stacks, reads) in [(1, 0), (2, 1), (12, 1), (12, 3), (30, 2), (90, 3)] {
         for cycles in [false, true] {
             let text = random_stacks(stacks, reads, cycles && stacks > 2);
@@ -93,7 +94,7 @@ fn boxes_do_not_overlap_in_random_graphs() {
 }
 
 #[test]
-fn random_columns_are_laid_out_without_overlap() {
+fn boxes_do_not_overlap_when_stacks_are_assigned_to_random_columns() {
     for seed in 0..60 {
         let mut seed = seed;
         // Number the stacks consecutively, in 2 to 7 columns of 1 to 9 stacks each.
@@ -126,6 +127,7 @@ fn random_columns_are_laid_out_without_overlap() {
         });
         let arcs = arcs.collect();
         let box_width = 100.0;
+        // `Ranks` is the assignment to columns, and the result holds each box's top-left corner.
         let part = layered::lay_out(&Ranks { columns, arcs }, box_width);
         assert_eq!(part.stacks.len(), stacks);
         for (at, (_, a)) in part.stacks.iter().enumerate() {
@@ -221,16 +223,17 @@ fn stacks_that_share_a_duplicate_are_laid_out_as_connected() {
             + &stack_with_bucket(&format!("s{}", from + 1), "one")
     };
     let layout = lay_out_and_check(&(pairs(0) + &pairs(2) + &stack("t", "", &[])));
-    // Four stacks share one bucket, which makes six pairs.
+    // `s0` to `s3` all manage one bucket, so a line joins each of their six pairs. Only `t` is
+    // unconnected.
     assert_eq!(layout.lines.len(), 6);
     assert_eq!(layout.title.unwrap().1, "1 stack with no connections");
 }
 
 #[test]
 fn hundred_stacks_are_split_into_labeled_groups_that_fit_on_a_screen() {
-    // Each of four stages has a `vpc` stack and 24 stacks that read it. The stage is either the
-    // first or the last directory under `live/`, and the pattern is the expected label of its
-    // group.
+    // Each of four stages has a `vpc` stack and 24 stacks that read it. The stacks are named either
+    // `live/STAGE/NAME` or `live/NAME/STAGE`, so a stage's group should be labeled `STAGE/*` or
+    // `*/STAGE`.
     let stages = ["dev", "production", "sandbox", "staging"];
     for pattern in ["STAGE/*", "*/STAGE"] {
         let labels = stages.map(|stage| pattern.replace("STAGE", stage));
@@ -271,7 +274,7 @@ fn hundred_stacks_are_split_into_labeled_groups_that_fit_on_a_screen() {
 }
 
 #[test]
-fn stacks_are_grouped_by_their_backend_file() {
+fn stack_names_with_the_same_backend_file_suffix_are_grouped_together() {
     // `NAME@production` is the stack `NAME` with the backend file `production`. The `é` checks that
     // names are split at character boundaries.
     let names =
@@ -279,7 +282,7 @@ fn stacks_are_grouped_by_their_backend_file() {
     let names = Vec::from_iter(names);
     let groups = group_names(&Vec::from_iter(names.iter().map(String::as_str)));
     assert_eq!(groups.len(), 2);
-    // A group's key is its common prefix and suffix. Each member is an index into `names`, and the
-    // rest of that name.
+    // A group's key is the prefix and suffix that its names share. The first member of this group
+    // is `names[1]`, which is shown as `é0`.
     assert_eq!(groups[&("", "@staging")][0], (1, "é0"));
 }

@@ -74,8 +74,9 @@ fn data_source_is_renamed_without_a_moved_block() {
 }
 
 #[test]
-fn local_rename_is_refused_if_the_module_cannot_be_edited_safely() {
-    // `more` continues `main.tf`, or starts another file.
+fn local_rename_is_refused_on_a_name_clash_a_syntax_error_or_a_use_in_generated_code() {
+    // Each case is part of the refusal message, and text that continues `main.tf` or starts another
+    // file.
     for (reason, more) in [
         ("already in use. See main.tf:2", "locals { new = 1 }"),
         ("already in use", "#- a.tofu\nlocals { new = 1 }"),
@@ -134,7 +135,7 @@ fn module_variable_is_renamed_in_all_calls_and_test_files() {
 }
 
 #[test]
-fn variable_rename_is_refused_if_a_use_may_belong_to_another_module() {
+fn variable_rename_is_refused_if_it_may_affect_a_module_that_cannot_be_updated_safely() {
     let module = "#- modules/m/main.tf\nvariable \"$0old\" {}\n";
     for (reason, more) in [
         // The call's source is unknown, or can't be parsed, so it may be this module.

@@ -1,11 +1,14 @@
 //! Tests for renaming resources and module calls, which needs a `moved` block to preserve their
 //! objects.
 //!
-//! In a fixture, `#- path` starts a file. `check` renames the symbol to `new`, starting from each
-//! `«old»` in turn, and expects exactly those occurrences to change, along with any edits written
-//! as `‹before→after›`. `check_refusal` expects the rename at the cursor `$0` to be refused with a
-//! message that contains the given reason. Uppercase words such as `MOVED` are placeholders that
-//! the test fills in, and `x_y` is a made-up resource type.
+//! In a fixture, `#- path` starts a file, and `x_y` is a made-up resource type. Uppercase words
+//! such as `MOVED` are placeholders that the test fills in.
+//!
+//! - `check` renames the symbol to `new`, starting from each `«old»` in turn, and expects exactly
+//!   those occurrences to change. `check_to` does the same with another new name.
+//! - `‹before→after›` marks any other expected edit, so `‹→text›` is an insertion.
+//! - `check_refusal` expects the rename at the cursor `$0` to be refused with a message that
+//!   contains the given reason.
 
 use indoc::{formatdoc, indoc};
 
@@ -136,7 +139,8 @@ fn resource_rename_is_refused_if_a_moved_block_would_be_unsafe() {
             "older than 1.1",
             r#"terraform { required_version = "~> 0.14" }"#,
         ),
-        // A third `moved` block could change the order of the existing two.
+        // One `moved` block moves an instance out of `aws_vpc.old`, and another moves one into it.
+        // A third could change the order of those two.
         ("another moves objects out of it", &crossing),
     ] {
         check_refusal(
@@ -152,7 +156,7 @@ fn resource_rename_is_refused_if_a_moved_block_would_be_unsafe() {
 
 /// Renaming the call changes the directory that the module is downloaded to, and so `path.module`.
 #[test]
-fn rename_is_refused_if_it_would_change_a_downloaded_module() {
+fn rename_is_refused_inside_a_downloaded_module_or_if_it_changes_a_stored_path_module() {
     let text = indoc! {r#"
         #- main.tf
         module "CALL" { source = "acme/m/aws" }MOVED
@@ -165,7 +169,8 @@ fn rename_is_refused_if_it_would_change_a_downloaded_module() {
     // The call can be renamed as long as the path is only used to read a file.
     check(&text.replace("CALL", "«old»").replace("MOVED", &added));
     let text = text.replace("MOVED", "");
-    // Without the `file` function, the path itself is stored in the resource.
+    // Deleting `file` leaves `a = ("${path.module}/a")`, which stores the path itself in the
+    // resource.
     check_refusal(
         "`path.module`",
         &text.replace("CALL", "$0old").replace("file", ""),
@@ -179,7 +184,7 @@ fn rename_is_refused_if_it_would_change_a_downloaded_module() {
 
 /// Renaming the call changes `path.module`, because the download directory is named after it.
 #[test]
-fn downloaded_module_call_is_renamed_only_if_path_module_just_reads_files() {
+fn call_to_a_downloaded_module_can_be_renamed_if_it_uses_path_module_only_to_read_files() {
     let text = indoc! {r#"
         #- main.tf
         module "CALL" { source = "acme/m/aws" }MOVED
@@ -210,7 +215,7 @@ fn downloaded_module_call_is_renamed_only_if_path_module_just_reads_files() {
 }
 
 #[test]
-fn module_rename_is_refused_until_a_newly_added_count_inside_it_is_applied() {
+fn module_rename_is_refused_while_a_resource_in_it_has_an_unapplied_count() {
     let text = indoc! {r#"
         #- a/main.tf
         module "CALL" { source = "../m" }MOVED

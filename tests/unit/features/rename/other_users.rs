@@ -71,7 +71,7 @@ fn output_rename_is_refused_if_a_remote_state_mock_is_computed_or_shared() {
 }
 
 #[test]
-fn rename_points_out_the_workflow_lines_that_use_the_old_name() {
+fn rename_points_out_the_github_workflow_lines_that_use_the_old_name() {
     let text = indoc! {r#"
         #- .git/HEAD
         #- main.tf
@@ -100,7 +100,7 @@ fn rename_points_out_the_workflow_lines_that_use_the_old_name() {
 
 #[cfg(unix)]
 #[test]
-fn rename_follows_a_symlinked_source_in_module_calls_but_not_in_terragrunt() {
+fn variable_of_a_symlinked_module_is_renamed_in_calls_but_refused_if_terragrunt_sets_it() {
     // Renames the variable in `modules/m`, which `caller` uses through the symlink `linked`.
     let rename = |caller: &str| {
         let fixture = Fixture::new(&formatdoc! {r#"

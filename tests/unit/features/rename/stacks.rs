@@ -59,11 +59,13 @@ fn root_variable_is_renamed_in_all_files_that_set_it() {
 }
 
 #[test]
-fn root_variable_rename_is_refused_if_a_value_could_be_lost() {
+fn root_variable_rename_is_refused_unless_everything_that_sets_it_can_be_updated_safely() {
     let tfvars = "#- a/terraform.tfvars\nold = 1\n";
-    // Each case is the reason, the stack's variable file if it has one, and what follows that file.
+    // Each case is part of the refusal message, the stack's `terraform.tfvars` (empty if it has
+    // none), and text to append to the fixture.
     for (reason, tfvars, more) in [
-        // Without a variable file, a pipeline may be passing the old name.
+        // Without a variable file, a pipeline may be passing the old name. A value in
+        // `gantrycd.hcl` doesn't rule that out, because Terraform never reads that file.
         ("no known file sets it for stack `a`", "", ""),
         (
             "no known file sets it for stack `a`",
@@ -94,7 +96,7 @@ fn root_variable_rename_is_refused_if_a_value_could_be_lost() {
                   variables { a = var.old }
                 }"#},
         ),
-        // An unassigned variable file is an obstacle even if there is only one stack.
+        // A variable file that no stack lists is an obstacle even if there is only one stack.
         (
             "Add the file to the `var_files` setting",
             tfvars,
@@ -138,9 +140,9 @@ fn root_variable_rename_is_refused_if_a_value_could_be_lost() {
     }
 }
 
-/// The stack `app` reads the state of `net` and of `other`. The key of the data source `unknown`
-/// could be that of any stack, whereas that of `unrelated` can't be `net`. The tests append to
-/// `app/main.tf`.
+/// The stack `app` reads the state of `net` and of `other`. Its data source `unknown` could read
+/// any stack, whereas `unrelated` can't read `net`, because its key starts with `teams/`. The tests
+/// append to `app/main.tf`, and add the stack `net`.
 const READER: &str = indoc! {r#"
     #- other/main.tf
     BACKEND(other)
@@ -189,7 +191,7 @@ fn root_output_is_renamed_in_downstream_stacks() {
 }
 
 #[test]
-fn output_rename_is_refused_if_a_consumer_has_a_fallback_or_is_ambiguous() {
+fn root_output_rename_is_refused_if_a_downstream_use_has_a_fallback_or_is_ambiguous() {
     let owner = indoc! {r#"
         #- net/main.tf
         BACKEND(net)
@@ -232,7 +234,7 @@ fn output_rename_is_refused_if_a_consumer_has_a_fallback_or_is_ambiguous() {
         "this output or another one",
         &with_backends(&[READER, scoped, owner].concat()),
     );
-    // The data source's `defaults` are a fallback too.
+    // Add `defaults` to the data source `net`. They are a fallback too.
     let defaults = READER.replacen("STATE", "defaults = { old = 1 }\n  STATE", 1);
     check_refusal("fallback", &with_backends(&(defaults + owner)));
 }
@@ -290,19 +292,21 @@ fn terragrunt_rename_is_refused_if_a_use_cannot_be_updated_safely() {
         }
         dependency"#};
     let disabled = generate.replace("path", "disable = true\n  path");
-    // Each case replaces `from` with `to` in the fixture, and then tries to rename `name`.
+    // Each case is part of the refusal message, the symbol to rename, and an edit that replaces the
+    // first `from` in `UNITS` with `to`.
     for (reason, name, [from, to]) in [
         // No edit is needed: `root.hcl` passes `region` to both modules.
         ("a file shared with", "region", ["", ""]),
-        // A mock that is merged with the state acts as a fallback.
+        // Add a merge strategy to the dependency. A mock that is merged with the state acts as a
+        // fallback.
         ("fallback", "OUTPUT", ["mock_outputs", merged]),
-        // All outputs are merged into the inputs.
+        // The inputs become `merge(dependency.net.outputs, …)`, which uses every output name.
         (
             "as a whole",
             "OUTPUT",
             ["local.LOCAL", "dependency.net.outputs"],
         ),
-        // The mock's keys aren't written out.
+        // With `mock_outputs = local.LOCAL`, the mock's keys aren't written out.
         (
             "a mock uses computed keys",
             "OUTPUT",
@@ -338,14 +342,16 @@ fn terragrunt_rename_is_refused_if_a_use_cannot_be_updated_safely() {
                     }"#},
             ],
         ),
-        // A `generate` block uses the variable, even if the block is disabled.
+        // Insert a `generate` block that uses the variable. It prevents the rename even if it is
+        // disabled.
         ("generated code", "INPUT", ["dependency", generate]),
         (
             "cannot edit that string",
             "INPUT",
             ["dependency", &disabled],
         ),
-        // A unit loads `b.hcl` with `read_terragrunt_config`.
+        // `app` loads a new file `b.hcl`, which declares the local `shared`. The rest of
+        // `app/terragrunt.hcl` ends up in that file too.
         (
             "may read this file's locals",
             "shared",

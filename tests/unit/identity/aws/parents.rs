@@ -6,12 +6,14 @@ use gantrycd_identity::internals::{find_parent, find_reference, has_key, load_al
 use indoc::indoc;
 
 #[test]
-fn every_setting_type_has_an_id_key_that_names_its_parent() {
-    // Go through the built-in table of resource types, skipping those that aren't settings.
+fn every_child_resource_type_names_its_parent_object_in_its_id() {
+    // `load_all_rows` lists the built-in resource types. For a setting, `find_parent` returns its
+    // parent's type and the key that names the parent, and `has_key` checks that its ID has that
+    // key.
     for (type_name, resource_type) in load_all_rows() {
         if let Some((parent, key)) = find_parent(resource_type) {
             assert!(has_key(resource_type, key), "{type_name}");
-            // `find_reference` would return the type itself if it were also a parent.
+            // `find_reference` returns the same, unless the type is itself the parent of a setting.
             assert_eq!(
                 find_reference(type_name),
                 Some((parent, key)),
@@ -26,7 +28,7 @@ fn every_setting_type_has_an_id_key_that_names_its_parent() {
 /// `aws:ACCOUNT:REGION:KEY=VALUE&…`, with percent-encoded values. The `!=` lines differ in the
 /// account, the name and the region, respectively.
 #[test]
-fn setting_is_matched_to_its_parent_by_name_account_and_region() {
+fn child_resource_is_matched_to_its_parent_object_by_name_account_and_region() {
     let table = indoc! {"
         aws_iam_role_policy aws:ACCOUNT::name=n&role=a%3Db == aws_iam_role arn:aws:iam::ACCOUNT:role/path/a=b
         aws_iam_role_policy aws:444455556666::name=n&role=r != aws_iam_role arn:aws:iam::ACCOUNT:role/r
@@ -47,7 +49,8 @@ fn setting_is_matched_to_its_parent_by_name_account_and_region() {
         let [setting_type, setting_id, operator, parent_type, parent_id] = words[..] else {
             panic!("{line}");
         };
-        // `for_claim` returns the parent of a setting, and a parent itself unchanged.
+        // `for_claim` maps a type and ID to a parent object: for a setting its parent, and for a
+        // parent the object itself.
         let of_setting = ParentObject::for_claim(setting_type, setting_id).unwrap();
         let parent = ParentObject::for_claim(parent_type, parent_id).unwrap();
         assert_eq!(of_setting == parent, operator == "==", "{line}");

@@ -19,7 +19,7 @@ const MAIN: &str = indoc! {r#"
 
 /// The non-ASCII comment and the YAML anchor must not throw off the locations.
 #[test]
-fn findings_are_located_in_the_yaml_file() {
+fn findings_about_yamldecoded_tags_point_into_the_yaml_file() {
     check(&formatdoc! {r#"
         {MAIN}
         # für alle
@@ -35,7 +35,7 @@ fn findings_are_located_in_the_yaml_file() {
 }
 
 #[test]
-fn yaml_file_that_terraform_cannot_decode_has_no_findings() {
+fn tags_in_a_yaml_file_that_terraform_cannot_decode_are_not_checked() {
     // A syntax error, a second document or a custom YAML tag makes `yamldecode` fail, so the
     // malformed realm `a/b` never reaches the queue.
     for rest in ["broken: [", "---\nsecond: document", "tagged: !secret x"] {
@@ -53,26 +53,27 @@ fn realm_tag_from_a_json_file_is_part_of_the_predicted_identity() {
     let tags = r#"{"tags": {"gantrycd:resource-identity-realm": "blue"}}"#;
     let state =
         "#- live/terraform.tfstate\naws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
-    // Use `jsondecode` and `config.json` instead.
+    // The queue now calls `jsondecode` on `config.json`, which contains `tags`.
     let snapshot = Fixture::new(&format!(
         "{}{tags}\n{state}\n",
         MAIN.replace("yaml", "json")
     ))
     .snapshot();
+    // The identity that the queue will have after the next apply.
     let planned = snapshot.stacks.plan_at(0).rows[0].planned_claim().unwrap();
     assert_eq!(planned.realm.as_ref().unwrap().as_str(), "blue");
 }
 
 /// We read the file from disk, so a fix could clash with unsaved changes in the editor.
 #[test]
-fn no_quick_fix_is_offered_in_a_yaml_file() {
+fn no_quick_fix_is_offered_for_a_malformed_realm_in_a_yaml_file() {
     check_no_action(&format!(
         "{MAIN}tags:\n  gantrycd:resource-identity-realm: \"a$0/b\"\n"
     ));
 }
 
 #[test]
-fn saving_the_yaml_file_updates_the_findings() {
+fn saving_a_yaml_file_of_tags_updates_the_findings_about_them() {
     let fixture = Fixture::new(&format!("{MAIN}tags: {{}}\n"));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     analyzer.update(&mut workspace);

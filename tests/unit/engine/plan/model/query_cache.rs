@@ -3,7 +3,7 @@
 use gantrycd_plan::QueryCache;
 
 #[test]
-fn value_is_computed_once_per_type_and_queries_can_nest() {
+fn cache_computes_one_value_per_type_even_in_nested_calls() {
     let query_cache = QueryCache::default();
     assert_eq!(query_cache.get::<u32>(), None);
     // Computing the `String` also computes and caches the `u32`.

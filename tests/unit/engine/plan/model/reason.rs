@@ -1,9 +1,10 @@
-//! Tests the reason that is given for a resource's predicted identity after the next apply. The
-//! identity is the object's ID plus an optional realm, which comes from a tag. The expected strings
-//! are the names of the `PlanReason` variants in JSON output.
+//! Tests the reason code that explains a resource's predicted identity after the next apply. The
+//! identity is the object's ID plus an optional realm, which comes from a tag. The codes are the
+//! names of the `PlanReason` variants in JSON output.
 //!
-//! A resource in the state is written as its address, followed by `arn=…`, its realm tag `realm=…`,
-//! `untaggable` if it has no tag attributes, or `deposed=…`.
+//! In a fixture, `#- path` starts a file. A line of state is a resource address, followed by its
+//! `arn=…`, its realm tag as `realm=…`, `untaggable` if it has no tag attributes, or `deposed=KEY`
+//! for a deposed object.
 
 use gantrycd_claims::RowRef;
 use gantrycd_support::fixture::Fixture;
@@ -30,7 +31,7 @@ fn reason_name(configuration: &str, state: &str) -> &'static str {
 }
 
 #[test]
-fn each_identity_prediction_is_labeled_with_its_reason() {
+fn predicted_identity_has_a_reason_code_that_says_how_it_was_derived() {
     let queue = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
     let block = |body: &str| {
         formatdoc! {r#"
@@ -54,6 +55,7 @@ fn each_identity_prediction_is_labeled_with_its_reason() {
         }
     "#};
     let queue_with = |more: &str| format!("{queue} {more}");
+    // Each case is the configuration, the queue's line of state, and the reason code.
     for (configuration, state, expected) in [
         // The realm tag is known, from a literal or from a variable's default.
         (block_with_realm.clone(), queue.to_owned(), "configured"),
@@ -72,7 +74,8 @@ fn each_identity_prediction_is_labeled_with_its_reason() {
         (block(&realm_tag("var.x")), queue.to_owned(), "not-known"),
         // The configuration has no gantrycd tags at all.
         (block(""), queue.to_owned(), "unspoken"),
-        // The tag is configured, but may never reach the state.
+        // The tag is configured, but may never reach the state, because the type has no tags, or
+        // because `ignore_changes` or `ignore_tags` may cover it.
         (
             block_with_realm.clone(),
             queue_with("untaggable"),
@@ -91,7 +94,8 @@ fn each_identity_prediction_is_labeled_with_its_reason() {
             queue.to_owned(),
             "ignores-tags",
         ),
-        // The apply removes the object.
+        // The apply removes the object, because of `count = 0`, because it is deposed, because of a
+        // `removed` block, or because its block is gone.
         (block("count = 0"), queue.to_owned(), "counted-out"),
         (
             block_with_realm.clone(),
@@ -114,6 +118,7 @@ fn each_identity_prediction_is_labeled_with_its_reason() {
             queue.to_owned(),
             "unfound",
         ),
+        // Every plan reads a data source again.
         (
             r#"data "aws_sqs_queue" "q" {}"#.to_owned(),
             format!("data.{queue}"),

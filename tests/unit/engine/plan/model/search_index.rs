@@ -8,7 +8,7 @@ use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
 #[test]
-fn index_lists_every_address_and_identity_in_lowercase() {
+fn symbol_search_index_lists_every_resource_address_and_identity_in_lowercase() {
     let text = indoc! {r#"
         #- A/main.tf
         resource "aws_sns_topic" "t" {

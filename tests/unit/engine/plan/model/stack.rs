@@ -7,7 +7,8 @@ use indoc::formatdoc;
 #[test]
 fn terraform_workspace_is_known_unless_a_cloud_or_remote_backend_selects_it() {
     // Whether `terraform.workspace` can be evaluated in a stack with this `backend` or `cloud`
-    // block. Its cached state, in `.gantrycd/state`, calls it `name`. `#- path` starts a file.
+    // block. `name` is the name of the stack in its cached state: `a`, or `a@WORKSPACE`. In the
+    // fixture, `#- path` starts a file.
     let is_known = |backend: &str, name: &str| {
         let text = formatdoc! {r#"
             #- a/main.tf

@@ -1,12 +1,17 @@
-//! Tests when a data source makes its stack depend on the stack that manages the object.
+//! Tests when a data source makes its stack depend on the stack that manages the object, which we
+//! call the *owner*.
 //!
-//! In most tests, stack `web` reads a load balancer of stack `net`, and `LB` stands for its ARN. A
-//! dependency exists `Always`, only `UntilApply`, or only `AfterApply`.
+//! In most tests, stack `web` reads a load balancer that stack `net` owns, and `LB` stands for its
+//! ARN. A dependency exists `Always`, only `UntilApply`, or only `AfterApply`.
 //!
 //! In a fixture, `#- path` starts a file, and each line of a state is a resource address followed
-//! by its attributes. `realm=` sets the realm tag, which keeps equal IDs apart. `id=` sets the
-//! identity tag, which replaces the ARN as the ID, or opts out if it is `null`. With `all-`, a tag
-//! comes from `default_tags`, and `untaggable` means that no tags are recorded.
+//! by its attributes:
+//!
+//! - `realm=` sets the realm tag, which keeps equal IDs apart.
+//! - `id=` sets the identity tag, which replaces the ARN as the ID. With `null`, the resource *opts
+//!   out* of being matched with others.
+//! - `all-realm=` and `all-id=` set the same tags through the provider's `default_tags`.
+//! - `untaggable` means that the state records no tags.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_support::fixture::Fixture;
@@ -65,7 +70,7 @@ fn default_tags(key: &str, value: &str) -> String {
 }
 
 #[test]
-fn new_data_source_with_a_known_arn_depends_on_the_owning_stack() {
+fn unapplied_data_source_with_a_known_arn_depends_on_the_stack_that_manages_the_object() {
     for files in [
         indoc! {r#"
             #- web/main.tf
@@ -113,7 +118,7 @@ fn new_data_source_with_a_known_arn_depends_on_the_owning_stack() {
 }
 
 #[test]
-fn each_data_source_and_module_instance_is_resolved_separately() {
+fn dependencies_are_found_per_instance_with_count_and_for_each() {
     let found = dependencies_on_net(
         indoc! {r#"
             #- web/main.tf
@@ -154,7 +159,7 @@ fn each_data_source_and_module_instance_is_resolved_separately() {
 }
 
 #[test]
-fn data_source_that_may_not_read_the_object_creates_no_dependency() {
+fn data_source_creates_no_dependency_unless_it_certainly_reads_an_object_of_another_stack() {
     let data = |body: &str| {
         formatdoc! {r#"
             #- web/main.tf
@@ -183,9 +188,11 @@ fn data_source_that_may_not_read_the_object_creates_no_dependency() {
         data(r#"arn = "LB""#) + &default_tags("resource-identity", "var.x"),
         data(r#"arn = "LB""#) + &default_tags("resource-identity-realm", "var.x"),
         data(r#"arn = "LB""#) + &default_tags("resource-identity-realm", "\"not a realm\""),
-        // Another type for the same object, another object, another provider.
+        // The data source has the alias type `aws_alb`, whereas the resource is an `aws_lb`.
         data(r#"arn = "LB""#).replace("aws_lb", "aws_alb"),
+        // This ARN has an extra digit, so no stack manages it.
         data(r#"arn = "LB0""#),
+        // The provider isn't the official AWS provider.
         data(r#"arn = "LB""#)
             + indoc! {r#"
                 terraform {
@@ -226,22 +233,25 @@ fn data_source_that_may_not_read_the_object_creates_no_dependency() {
     "#};
     let state = format!("#- a/terraform.tfstate\naws_lb.web arn={LB}\n");
     assert!(dependencies(&[&*own, &state].concat()).is_empty());
-    // `b` has neither a backend nor state, so it may never be applied.
+    // Move the data source alone to `b`, which has neither a backend nor state, and so may never be
+    // applied.
     let elsewhere = own.replace(r#"resource "aws_lb" "web" {}"#, "");
     let elsewhere = elsewhere.replace("a/main.tf", "b/main.tf");
     assert!(dependencies(&[&*elsewhere, &state].concat()).is_empty());
 }
 
 #[test]
-fn reading_an_opted_out_resource_creates_no_dependency() {
+fn reading_a_resource_that_is_ignored_or_about_to_be_deleted_creates_no_dependency() {
     let data = indoc! {r#"
         #- web/main.tf
         data "aws_lb" "web" {
           arn = "LB"
         }
     "#};
+    // The owner's tags in the state opt out.
     assert_eq!(dependencies_on_net(data, "id=null"), NO_DEPENDENCY);
     assert_eq!(dependencies_on_net(data, "all-id=null"), NO_DEPENDENCY);
+    // The owner has an ignore comment.
     let ignored = indoc! {r#"
         #- net/main.tf
         # gantrycd:resource-identity: ignore=true
@@ -251,7 +261,7 @@ fn reading_an_opted_out_resource_creates_no_dependency() {
         dependencies_on_net(&format!("{data}{ignored}"), ""),
         NO_DEPENDENCY
     );
-    // The opt-out or the deletion hasn't been applied yet.
+    // The next apply of `net` adds an opt-out tag, or deletes the load balancer.
     let with_owner = |it: &str| format!("{data}#- net/main.tf\n{it}");
     let opt_out = default_tags("resource-identity", "\"null\"");
     let opted_out = with_owner(&format!("{opt_out}resource \"aws_lb\" \"web\" {{}}\n"));
@@ -282,7 +292,8 @@ fn new_data_source_only_depends_on_a_resource_in_the_same_realm() {
     assert_eq!(with_owner_tags("all-realm=other"), NO_DEPENDENCY);
     assert_eq!(with_owner_tags(""), NO_DEPENDENCY);
     assert_eq!(dependencies_on_net(data, "all-realm=live"), NO_DEPENDENCY);
-    // A data source's own tags filter the lookup, so they take precedence over `default_tags`.
+    // Give the data source its own realm tag, `mine`. Its tags filter the lookup, so they take
+    // precedence over `default_tags`.
     let own = data.replace(
         "arn =",
         "tags = { \"gantrycd:resource-identity-realm\" = \"mine\" }\n  arn =",
@@ -295,7 +306,7 @@ fn new_data_source_only_depends_on_a_resource_in_the_same_realm() {
         dependencies_on_net(&format!("{own}{live}"), "realm=live"),
         NO_DEPENDENCY
     );
-    // With `ignore_tags`, the data source would never see the realm.
+    // If the provider also ignores all `gantrycd:` tags, the data source never sees the realm.
     let ignoring = live.replace(
         "  default_tags",
         "  ignore_tags {\n    key_prefixes = [\"gantrycd:\"]\n  }\n  default_tags",
@@ -304,7 +315,8 @@ fn new_data_source_only_depends_on_a_resource_in_the_same_realm() {
         dependencies_on_net(&format!("{data}{ignoring}"), "realm=live"),
         NO_DEPENDENCY
     );
-    // Not every type of data source exposes tags, so the realm can't be assumed.
+    // Not every type of data source exposes tags. Without evidence that `aws_sfn_activity` does,
+    // the new data source `a` can't be assumed to see the realm `live`.
     let with_state_of_b = |state: &str| {
         dependencies(&formatdoc! {r#"
             #- a/terraform.tfstate
@@ -321,7 +333,7 @@ fn new_data_source_only_depends_on_a_resource_in_the_same_realm() {
     let b = "data.aws_sfn_activity.b arn=arn:aws:states:eu-west-1:111122223333:activity:b";
     assert!(with_state_of_b(&format!("{b} untaggable")).is_empty());
     assert!(with_state_of_b("").is_empty());
-    // Another data source in the state proves that this type does expose them.
+    // The data source `b` has tag attributes in the state, which is that evidence.
     assert_eq!(with_state_of_b(b).len(), 1);
 }
 
@@ -381,7 +393,8 @@ fn data_source_takes_its_realm_from_the_provider_configuration_it_uses() {
 }
 
 /// Returns the dependencies in a fixture where the data source is already in the state of `web`.
-/// `last_read` is the ARN that it read, followed by any tags.
+/// `last_read` is the ARN that it read, followed by any tags. The other arguments are the contents
+/// of the two stacks' files.
 fn dependencies_of_web(
     web_config: &str,
     last_read: &str,
@@ -449,7 +462,7 @@ fn existing_dependency_remains_unless_the_data_source_is_removed_or_retargeted()
         ["web Always"]
     );
     assert_eq!(dependencies_with(r#"arn = "web""#), ["web Always"]);
-    // The realm that it will read from is unknown.
+    // The data source now reads `other`, but in an unknown realm, so no new dependency starts.
     let unknown = default_tags("resource-identity-realm", "var.x");
     let data = formatdoc! {r#"
         {unknown}data "aws_lb" "web" {{
@@ -479,7 +492,7 @@ fn existing_dependency_remains_unless_the_data_source_is_removed_or_retargeted()
 }
 
 #[test]
-fn dependency_starts_or_ends_with_the_next_apply_of_the_upstream_stack() {
+fn dependency_timing_reflects_pending_changes_to_the_upstream_resource() {
     let data = r#"data "aws_lb" "web" {}"#;
     let dependencies_with = |last_read: &str, net_config: &str, net_state: &str| {
         dependencies_of_web(data, last_read, net_config, net_state)
@@ -494,8 +507,8 @@ fn dependency_starts_or_ends_with_the_next_apply_of_the_upstream_stack() {
     let realm = r#"{ "gantrycd:resource-identity-realm" = "new" }"#;
     let opt_out = r#"{ "gantrycd:resource-identity" = "null" }"#;
     let declared = r#"{ "gantrycd:resource-identity" = "web" }"#;
-    // The owner's identity changes. The data source will read the new tags and still match, unless
-    // it doesn't record tags.
+    // The owner gains a realm tag or an identity tag, which changes its identity. The data source
+    // will read the new tag and still match, unless it doesn't record tags.
     for tags in [realm, declared] {
         let found = dependencies_with("LB", &owner(tags), "aws_lb.web arn=LB");
         assert_eq!(found, [expected("Always")], "{tags}");

@@ -1,9 +1,10 @@
 //! Tests that updating a stack incrementally after a module is edited produces the same plan as a
 //! fresh analysis.
 //!
-//! An edit is `(file, from, to)`, and replaces the first `from` in the file. In a fixture, `#-
-//! path` starts a file, and each line of a state is a resource address followed by its attributes.
-//! `id=` and `realm=` are the tags that set its identity.
+//! An edit is `(file, from, to)`, and replaces the first `from` in the file. In a fixture,
+//! `#- path` starts a file, and each line of a state is a resource address followed by its
+//! attributes. `id=` is a tag that replaces the ARN as the object's ID, and `realm=` one that keeps
+//! equal IDs apart.
 
 use std::fmt::Write as _;
 
@@ -98,6 +99,8 @@ const STACK: &str = indoc! {r#"
 /// two plans can be compared. Only equality matters, not the format.
 fn dump(stack: &Stack) -> String {
     let mut out = String::new();
+    // Each resource instance, with the object that it manages now and after the apply, the object
+    // that it reads, and the blocks that declare or move it.
     for (at, row) in stack.rows.unpack_all().iter_enumerated() {
         let refactoring = row
             .extras
@@ -113,6 +116,7 @@ fn dump(stack: &Stack) -> String {
         let declaration = (&row.extras.moved_to, row.resource_id, refactoring);
         _ = writeln!(out, "{} {identities:?} {declaration:?}", stack.address(at));
     }
+    // Each resource's configured tags and provider block.
     for resource in &stack.resource_configs {
         let provider = resource
             .provider
@@ -139,6 +143,7 @@ fn dump(stack: &Stack) -> String {
             provider.module_node, provider.default_tags, provider.emulator
         );
     }
+    // Whether each type is known to support tags.
     for resource_type in ["aws_sqs_queue", "aws_sns_topic"] {
         let observed = takes_tags(stack, resource_type, "registry.terraform.io/hashicorp/aws");
         _ = writeln!(out, "{resource_type} {observed:?}");
@@ -152,8 +157,8 @@ fn check_edits(edits: &[(&str, &str, &str)]) {
     edits.iter().for_each(|edit| check_edit(STACK, *edit));
 }
 
-/// Replaces the first `from` in `file` with `to`, and asserts that the incremental update matches a
-/// fresh analysis.
+/// Applies an edit, and asserts that the incremental update finds the same duplicates, dependencies
+/// and plans as a fresh analysis.
 fn check_edit(fixture: &str, (file, from, to): (&str, &str, &str)) {
     let fixture = Fixture::new(fixture);
     let mut workspace = fixture.workspace();
@@ -190,7 +195,7 @@ fn check_edit(fixture: &str, (file, from, to): (&str, &str, &str)) {
 }
 
 #[test]
-fn adding_a_provider_block_to_a_module_matches_a_fresh_analysis() {
+fn incremental_analysis_matches_a_fresh_one_after_adding_a_provider_block_to_a_module() {
     check_edits(&[(
         "team/main.tf",
         r#"variable "name" {}"#,
@@ -199,9 +204,9 @@ fn adding_a_provider_block_to_a_module_matches_a_fresh_analysis() {
 }
 
 #[test]
-fn edit_that_only_affects_its_module_matches_a_fresh_analysis() {
+fn incremental_analysis_matches_a_fresh_one_after_an_edit_that_affects_one_module() {
     let edits = [
-        // Change the realm of the queues.
+        // Change `local.realm`, and with it the realm of the queues, to `by-${var.name}`.
         ("team/main.tf", "of-", "by-"),
         // Point a data source at another load balancer.
         ("team/main.tf", "app/${var.name}/1", "app/${var.name}/2"),
@@ -215,14 +220,14 @@ fn edit_that_only_affects_its_module_matches_a_fresh_analysis() {
         ),
         // Remove an instance of `inner`.
         ("team/main.tf", r#""a", "b""#, "\"b\""),
-        // Rename a resource.
+        // Rename the queue `q` to `other`.
         ("team/main.tf", "\"q\"", "\"other\""),
-        // Remove a data source's `arn`, or change its type.
+        // Remove the queue data source's `arn` by misspelling it, or change its type.
         ("team/main.tf", "arn = ", "no = "),
         ("team/main.tf", "data \"aws_sqs", "data \"aws_sns"),
         // Introduce a syntax error.
         ("team/main.tf", "locals {", "locals {{"),
-        // Insert a `removed` block.
+        // Insert a `removed` block before the first data source.
         (
             "team/main.tf",
             "data",
@@ -237,12 +242,12 @@ fn edit_that_only_affects_its_module_matches_a_fresh_analysis() {
 }
 
 #[test]
-fn edit_that_affects_other_modules_matches_a_fresh_analysis() {
+fn incremental_analysis_matches_a_fresh_one_after_an_edit_that_affects_several_modules() {
     let edits = [
         // Change a tag or an output in the nested module.
         ("inner/main.tf", "var.realm }", "\"fixed\" }"),
         ("inner/main.tf", "value = var.realm", r#"value = "fixed""#),
-        // Disable a resource, or change the output, in the module that the root uses.
+        // In `naming`, give the queue `count = 0`, or change the output that the root uses.
         (
             "naming/main.tf",
             "{}",
@@ -252,7 +257,7 @@ fn edit_that_affects_other_modules_matches_a_fresh_analysis() {
                 }"},
         ),
         ("naming/main.tf", "used", "other"),
-        // Insert a `moved` block.
+        // Insert a `moved` block before the first data source.
         (
             "team/main.tf",
             "data",
@@ -266,19 +271,20 @@ fn edit_that_affects_other_modules_matches_a_fresh_analysis() {
         // Change the source or the name of a module call.
         ("team/main.tf", "../inner", "../naming"),
         ("team/main.tf", r#"module "inner""#, r#"module "other""#),
-        // Change a module argument, or the provider's default realm.
+        // Change the `name` passed to `team`, or the provider's default realm.
         ("stack/main.tf", "\"team\"\n}", "\"other\"\n}"),
         ("stack/main.tf", "\"default\"", "\"another\""),
     ];
     check_edits(&edits);
-    // The same applies to a module that reads a file.
+    // Change `local.realm` when `team` also reads a file: here, the identity tag of its queue `new`
+    // is `file("name.txt")`.
     let reads = STACK.replacen("var.name }", r#"file("name.txt") }"#, 1);
     let edit = ("team/main.tf", "of-", "by-");
     check_edit(&reads, edit);
 }
 
 #[test]
-fn adding_the_first_gantrycd_tag_matches_a_fresh_analysis() {
+fn incremental_analysis_matches_a_fresh_one_after_adding_the_first_identity_tag() {
     const UNTAGGED: &str = indoc! {r#"
         #- stack/main.tf
         module "m" {
@@ -292,6 +298,7 @@ fn adding_the_first_gantrycd_tag_matches_a_fresh_analysis() {
           tags = { a = "b" }
         }
     "#};
+    // Turn the queue's tag `a` into an identity tag.
     check_edit(
         UNTAGGED,
         ("m/main.tf", "a =", "\"gantrycd:resource-identity\" ="),

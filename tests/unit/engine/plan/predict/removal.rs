@@ -1,10 +1,11 @@
 //! Tests whether the next apply keeps, replaces, destroys or forgets an existing object. To
-//! *forget* is to remove it from the state without destroying it. OpenTofu and Terraform sometimes
-//! differ.
+//! *forget* is to remove it from the state without destroying it. The two *tools*, OpenTofu and
+//! Terraform, sometimes differ.
 //!
 //! In a fixture, `#- path` starts a file, and each line of a state is a resource address followed
-//! by its attributes. `tainted` and `deposed=` mark the instance accordingly, and `skip_destroy` is
-//! how OpenTofu records `destroy = false` in the state. `.NAME=` sets an ordinary attribute.
+//! by its attributes (`arn=…` or `.NAME=…`). `tainted` and `deposed=` mark the instance
+//! accordingly. A bare `skip_destroy` is how OpenTofu records `destroy = false` in the state,
+//! whereas `.skip_destroy=` is an ordinary attribute that some providers define.
 
 use gantrycd_plan::Action;
 use gantrycd_plan::Action::{Destroy, Forget, Keep, Replace, Unknown};
@@ -118,6 +119,7 @@ fn instance_dropped_from_the_configuration_is_destroyed_unless_protected() {
 /// Terraform follows whichever block keeps the object.
 #[test]
 fn opentofu_follows_the_last_of_two_conflicting_removed_blocks() {
+    // One block destroys all of `module.m`, and the other forgets `module.m.aws_sqs_queue.q`.
     let module = removed(DESTROY_TRUE).replace("aws_sqs_queue.q", "module.m");
     let resource = removed(DESTROY_FALSE).replace("aws_", "module.m.aws_");
     let state = format!("module.m.{QUEUE}");
@@ -139,12 +141,13 @@ fn no_replacement_is_predicted_if_another_tfvars_file_may_override_the_name() {
             variable "name" {}
             #- a/terraform.tfvars
             name = "new""#};
-    // The queue is called `q` in the state. `more` is the content of `prod.tfvars`, which could be
-    // passed to any stack with `-var-file`, unless `gantrycd.hcl` sets the variable or lists the
-    // stack's variable files.
+    // The queue is called `q` in the state, so `new` would replace it. However, `prod.tfvars` could
+    // be passed to any stack with `-var-file`. Each case is the content of that file, and the
+    // action.
     for (more, expected) in [
         ("other = 1", Replace),
         ("name = 1", Keep),
+        // `gantrycd.hcl` removes the doubt, by setting the variable or listing the stack's files.
         (
             indoc! {r#"
                 name = 1
@@ -179,7 +182,7 @@ fn no_replacement_is_predicted_if_another_tfvars_file_may_override_the_name() {
 }
 
 #[test]
-fn count_is_unknown_if_it_reads_a_tag_that_the_provider_converts_to_a_string() {
+fn removal_is_uncertain_if_count_reads_a_bool_tag_that_may_be_stored_as_a_string() {
     // The provider may store the bool `true` as `"true"`, whereas a string stays as it is.
     for (tag, expected) in [("true", Unknown), ("\"no\"", Destroy)] {
         let vpc = format!("\nresource \"aws_vpc\" \"v\" {{ tags = {{ on = {tag} }} }}");
@@ -203,7 +206,7 @@ fn arn_in_an_unexpected_format_is_not_evidence_of_a_rename() {
 }
 
 #[test]
-fn object_is_forgotten_if_a_provider_argument_disables_its_deletion() {
+fn object_is_forgotten_if_an_attribute_such_as_skip_destroy_disables_its_deletion() {
     // The queue's block has been deleted, so only the attribute in the state can protect it.
     for (argument, expected) in [
         ("skip_destroy=true", Forget),
@@ -222,7 +225,7 @@ fn object_is_forgotten_if_a_provider_argument_disables_its_deletion() {
 }
 
 #[test]
-fn action_is_unknown_if_an_encrypted_file_could_declare_the_resource() {
+fn removal_is_uncertain_if_an_encrypted_file_could_declare_the_resource() {
     // `secret.tf` starts like a file that git-crypt has encrypted.
     for configuration in [queue("count = 0"), String::new()] {
         let configuration = configuration + "\n#- secret.tf\n\0GITCRYPT\0";
@@ -232,7 +235,7 @@ fn action_is_unknown_if_an_encrypted_file_could_declare_the_resource() {
 
 #[test]
 #[cfg(unix)]
-fn action_is_unknown_if_a_broken_symlink_could_declare_the_resource() {
+fn removal_is_uncertain_if_a_broken_symlink_could_declare_the_resource() {
     // `.#main.tf` is an Emacs lock file, which Terraform ignores.
     for (link, expected) in [("shared.tf", Unknown), (".#main.tf", Destroy)] {
         let fixture = Fixture::new(&formatdoc! {"
@@ -249,7 +252,7 @@ fn action_is_unknown_if_a_broken_symlink_could_declare_the_resource() {
 }
 
 #[test]
-fn opentofu_moves_a_module_to_index_zero_only_if_it_has_resources_of_its_own() {
+fn adding_count_to_a_module_keeps_its_objects_in_opentofu_only_if_it_has_direct_resources() {
     let calls = indoc! {r#"
         module "outer" {
           source = "./outer"
@@ -356,7 +359,7 @@ fn opentofu_or_terraform_is_detected_from_settings_and_the_lock_file() {
 }
 
 #[test]
-fn terraform_ignores_destroy_in_an_override_file() {
+fn only_opentofu_honors_lifecycle_destroy_false_in_an_override_file() {
     let configuration = indoc! {r#"
         resource "aws_sqs_queue" "q" {
           count = 0
@@ -365,6 +368,7 @@ fn terraform_ignores_destroy_in_an_override_file() {
         resource "aws_sqs_queue" "q" {
           lifecycle { destroy = false }
         }"#};
+    // The state has the instance `aws_sqs_queue.q[0]`.
     let state = QUEUE.replacen(".q ", ".q[0] ", 1);
     assert_eq!(
         actions_by_tool(configuration, &state),

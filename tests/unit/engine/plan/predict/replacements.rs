@@ -35,8 +35,8 @@ fn network_state() -> String {
     .join("\n")
 }
 
-/// The configuration that matches [`network_state`]. Sets are sorted, so the instance's index 1
-/// selects `subnet-0f0f0f0f`, which is `aws_subnet.s[0]`.
+/// The configuration that matches [`network_state`]. The EC2 instance is in `aws_subnet.s[0]`:
+/// `toset` sorts the subnet IDs, which puts that subnet's `subnet-0f0f0f0f` at index 1.
 const NETWORK: &str = indoc! {r#"
     data "aws_availability_zones" "z" { state = "available" }
     data "aws_ami" "latest" {}
@@ -141,10 +141,12 @@ fn replacing_one_subnet_does_not_cascade_to_consumers_of_another() {
 
 #[test]
 fn pointing_an_argument_at_another_object_forces_replacement() {
+    // The EC2 instance selects the other subnet.
     assert_eq!(
         edit_network("id))[1]", "id))[0]"),
         ["aws_instance.i: `subnet_id` changes"]
     );
+    // The EC2 instance moves to a newly declared subnet.
     let subnet = "tolist(toset(aws_subnet.s[*].id))[1]\n}";
     let new = "aws_subnet.new.id\n}\nresource \"aws_subnet\" \"new\" {}\n";
     assert_eq!(
@@ -165,6 +167,8 @@ fn pointing_an_argument_at_another_object_forces_replacement() {
 
 #[test]
 fn ignore_changes_and_prevent_destroy_stop_a_replacement() {
+    // The VPC's range changes. Each case is its `lifecycle` setting, and how many resources are
+    // replaced.
     for (setting, replacements) in [
         ("ignore_changes = [cidr_block]", 0),
         ("ignore_changes = all", 0),
@@ -182,7 +186,8 @@ fn ignore_changes_and_prevent_destroy_stop_a_replacement() {
 }
 
 #[test]
-fn moved_resource_is_compared_with_its_new_block() {
+fn resource_renamed_with_a_moved_block_is_replaced_only_if_its_arguments_change() {
+    // Rename `aws_vpc.v` to `aws_vpc.main`, in its block and in the reference to it.
     let renamed = NETWORK
         .replace("\"v\"", "\"main\"")
         .replace("aws_vpc.v.", "aws_vpc.main.");
@@ -201,7 +206,7 @@ fn moved_resource_is_compared_with_its_new_block() {
 
 #[test]
 fn availability_zones_in_state_are_trusted_until_the_data_source_is_edited() {
-    // The recorded zones show that subnet 1 moves to another zone.
+    // Put both subnets in the first zone. The zones in the state show that this moves subnet 1.
     assert_eq!(
         edit_network("names[count.index]", "names[0]")[0],
         "aws_subnet.s[1]: `availability_zone` changes"
@@ -240,7 +245,7 @@ fn unknown_value_cascades_as_a_possible_replacement() {
         uncertainties
     );
     assert_eq!(with_variable(r#"{ default = "10.0.0.0/16" }"#), NONE);
-    // A value in `terraform.tfvars` is certain.
+    // A value in `terraform.tfvars` is certain. The leading `{}` is the variable's body.
     let file = indoc! {r#"
         {}
         #- terraform.tfvars
@@ -249,13 +254,13 @@ fn unknown_value_cascades_as_a_possible_replacement() {
 }
 
 #[test]
-fn new_or_transformed_data_source_result_is_a_possible_replacement() {
+fn argument_set_from_an_unread_or_transformed_data_source_is_a_possible_replacement() {
     let uncertainty = ["aws_instance.i? `ami` may differ from the value in the state"];
     assert_eq!(
         edit_network("data.aws_ami.latest.id", "lower(data.aws_ami.latest.id)"),
         uncertainty
     );
-    // The data source `other` isn't in the state yet.
+    // The AMI now comes from `data.aws_ami.other`, and the state has no `aws_ami` data source.
     assert_eq!(
         predict(
             &NETWORK.replace("latest", "other"),
@@ -298,7 +303,7 @@ fn argument_made_unknown_by_another_replacement_is_a_possible_replacement() {
 }
 
 #[test]
-fn replacement_is_uncertain_if_the_lock_file_has_an_unknown_major_version() {
+fn replacement_is_uncertain_if_the_locked_provider_has_an_unknown_major_version() {
     for (version, expected) in [
         ("5.100.0", "aws_vpc.v: `cidr_block` changes"),
         (
@@ -359,7 +364,7 @@ fn provider_version_decides_whether_an_argument_forces_replacement() {
 
 /// `disk_type` stopped forcing replacement in version 7.44 of the provider.
 #[test]
-fn version_constraint_uses_the_replacement_rules_of_the_release_it_allows() {
+fn replacement_rules_come_from_the_provider_release_that_the_constraint_allows() {
     let state = "google_sql_database_instance.d .name=shop .settings.disk_type=PD_HDD";
     let block = indoc! {r#"
         resource "google_sql_database_instance" "d" {
@@ -421,7 +426,7 @@ fn terraform_workspace_and_tofu_workspace_are_both_evaluated() {
 }
 
 #[test]
-fn replacement_is_uncertain_if_the_constraint_requires_an_unknown_major_version() {
+fn replacement_is_uncertain_if_required_providers_asks_for_an_unknown_major_version() {
     let configuration = NETWORK.replacen(RANGE, NEW_RANGE, 1) + &require("aws", "~> 99.0");
     let expected = "aws_vpc.v? `cidr_block` differs from the value in the state";
     assert_eq!(predict(&configuration, &network_state())[0], expected);
@@ -477,7 +482,8 @@ fn replace_triggered_by_fires_on_a_replacement_or_a_changed_input() {
         aws_vpc.v {EC2}:vpc/vpc-0a0a0a0a .cidr_block=10.0.0.0/16
         terraform_data.d .input.value=v1 .input.type=string .triggers_replace.value=a
         aws_ebs_volume.e {EC2}:volume/vol-0e0e0e0e"};
-    // Returns the prediction for the volume, without its address. `data` is the body of the
+    // Returns the prediction for a volume whose `replace_triggered_by` lists `trigger`. The result
+    // omits the address, and is empty if the volume is kept. `data` is the body of the
     // `terraform_data` block, and `range` that of the VPC.
     let volume = |trigger: &str, data: &str, range: &str| {
         let configuration = formatdoc! {r#"
@@ -525,6 +531,8 @@ fn replace_triggered_by_fires_on_a_replacement_or_a_changed_input() {
     );
 }
 
+/// The volume is replaced too, but no other stack uses it. `check_without_data_loss` turns off the
+/// separate check for destroyed data.
 #[test]
 fn replacement_that_breaks_another_stack_is_a_warning_at_the_changed_argument() {
     check_without_data_loss(&formatdoc! {r#"
@@ -548,6 +556,8 @@ fn replacement_that_breaks_another_stack_is_a_warning_at_the_changed_argument() 
     "#});
 }
 
+/// The data source records its ARN in `db_instance_arn` rather than `arn`. The warning says that
+/// the apply "empties" the database.
 #[test]
 fn replacing_a_database_breaks_a_data_source_matched_by_db_instance_arn() {
     let arn = "arn:aws:rds:eu-west-1:111122223333:db:shop";
@@ -570,7 +580,7 @@ fn replacing_a_database_breaks_a_data_source_matched_by_db_instance_arn() {
 }
 
 #[test]
-fn possible_replacement_is_listed_as_unchecked_only_for_a_shared_object() {
+fn possible_replacement_is_listed_as_not_checked_only_if_another_stack_uses_the_object() {
     let network = NETWORK.replacen(RANGE, "cidr_block = uuid()", 1);
     // The VPC's range is unknown, so everything in `a` may be replaced. Returns what is listed as
     // not checked when an instance in `b` uses this subnet.
@@ -584,8 +594,9 @@ fn possible_replacement_is_listed_as_unchecked_only_for_a_shared_object() {
         ", network_state()})
         .snapshot();
         let coverage = count_coverage(&snapshot, &Default::default(), std::time::SystemTime::now());
-        // The four resources in `a` and the one in `b` are all counted.
+        // Coverage counts every resource, checked or not: four in `a` and one in `b`.
         assert_eq!(coverage.total(), 5);
+        // Each gap is a reason why something wasn't checked, with the resources that cause it.
         let gaps = coverage.gaps.iter().flat_map(|gap| {
             gap.extent
                 .causes
