@@ -4,15 +4,15 @@
 use gantrycd_identity::placeholder::{UNKNOWN_PART, find_unknown_part, last_name, placeholder};
 
 #[test]
-fn placeholder_percent_encodes_id_separators() {
+fn placeholder_for_an_unknown_part_of_a_cloud_id_percent_encodes_slashes_and_colons() {
     assert_eq!(placeholder("live/a:b ›"), "‹live%2Fa%3Ab%20%E2%80%BA›");
     assert_eq!(placeholder(""), UNKNOWN_PART);
 }
 
-/// Each case is an ID with placeholders, a complete ID, and the value that makes them equal, if
-/// there is one.
+/// Each case is an ID with placeholders, a complete ID, and the account or project that `‹›` must
+/// stand for to make them equal. `None` means that they can't be equal.
 #[test]
-fn id_with_a_placeholder_matches_only_if_everything_else_is_equal() {
+fn cloud_id_with_an_unknown_account_matches_another_only_if_the_rest_is_equal() {
     let service_account = "projects/‹›/serviceAccounts/ci@‹›.test";
     for (unknown, other, expected) in [
         ("arn:a:b::‹›:role/ci", "arn:a:b::12:role/ci", Some("12")),

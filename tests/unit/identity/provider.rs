@@ -4,6 +4,8 @@
 use gantrycd_identity::{Mode, PlacementPart, ProviderBehavior, ProviderRules, ResourceType};
 use gantrycd_language::eval::Value;
 
+/// A supported provider has a registry source, an argument with which its data sources look up an
+/// ID (`arn` for AWS), and attributes that hold each type's ID.
 #[test]
 fn type_of_an_unsupported_provider_has_no_registry_source_or_id_attributes() {
     for name in ["awscc_s3_bucket", "random_id", ""] {
@@ -27,7 +29,7 @@ fn type_of_an_unsupported_provider_has_no_registry_source_or_id_attributes() {
 }
 
 #[test]
-fn provider_can_define_a_custom_location_such_as_a_cluster() {
+fn provider_can_locate_its_objects_by_cluster_instead_of_by_account() {
     // An imaginary provider whose `host` argument says which cluster its objects are in.
     struct Clusters;
     impl ProviderBehavior for Clusters {
@@ -35,7 +37,7 @@ fn provider_can_define_a_custom_location_such_as_a_cluster() {
             &[(PlacementPart::Other("cluster"), "host")]
         }
     }
-    // Every provider argument evaluates to its own name here.
+    // The closure stands in for the provider block, and sets `host` to the string "host".
     let placement = Clusters.configured_placement(&|name| Value::text(name));
     assert_eq!(**placement.get("cluster".into()).unwrap(), *"host");
     assert_eq!(placement.get(PlacementPart::Account), None);

@@ -5,8 +5,9 @@ use gantrycd_identity::UserFile;
 use gantrycd_identity::internals::ProviderFile;
 use indoc::indoc;
 
-/// A valid file for an imaginary feature flag provider. Its rules say that a server has only one
-/// `flags_switch` per lowercased name, and that the data source fails if that switch is missing.
+/// A valid file for an imaginary feature flag provider. The `slot` rule says that a server has only
+/// one `flags_switch` per lowercased name, so a second resource takes it over (`adopts`). The
+/// `reader` rule says that the data source fails if that switch is missing.
 const VALID: &str = indoc! {r#"
     {"provider": "flags", "sources": ["acme/flags"],
     "endpoint": {"kind": "flag-server", "argument": "url"},
@@ -58,6 +59,7 @@ fn every_built_in_rule_was_tested_with_the_real_provider_or_cites_a_source() {
 #[test]
 fn json_escapes_are_decoded_and_do_not_misplace_errors() {
     let note = r#""note": "Ask \"platform\" in the caf\u00e9 \\", "role": "slot""#;
+    // Add a `note` full of escapes to the first rule, and use escapes in the source and a role.
     let escaped = VALID
         .replace(r#""role": "slot""#, note)
         .replace("acme/", r"acme\/")
@@ -70,10 +72,11 @@ fn json_escapes_are_decoded_and_do_not_misplace_errors() {
         "{duplicate}"
     );
 
-    // Each case introduces one mistake into a file that has escapes in its `note`, and gives part
-    // of the expected result.
+    // Each case is text to replace in a file that has escapes in its `note`, the faulty
+    // replacement, and part of the expected `mistake`.
     let noted = VALID.replace(r#""role": "slot""#, note);
     for (old, new, expected) in [
+        // An unknown role, and then the name of the built-in provider `vault`, plain and escaped.
         ("\"reader\"", "\"place\"", "\"place\": Unknown variant"),
         ("\"flags\"", "\"vault\"", "vault: This provider is built in"),
         (
@@ -81,6 +84,7 @@ fn json_escapes_are_decoded_and_do_not_misplace_errors() {
             r#""v\u0061ult""#,
             ": This provider is built in",
         ),
+        // This leaves `\x` in the note.
         ("u00e9", "x", ": Invalid escape"),
     ] {
         let found = mistake(&[&noted.replacen(old, new, 1)]).unwrap_or_default();
@@ -88,9 +92,10 @@ fn json_escapes_are_decoded_and_do_not_misplace_errors() {
     }
 }
 
-/// Each case replaces some text in [`VALID`], and gives part of the expected [`mistake`].
+/// Each case is text in [`VALID`], the faulty text that replaces its first occurrence, and part of
+/// the expected `UNDERLINED_TEXT: MESSAGE`.
 #[test]
-fn each_mistake_is_reported_at_the_offending_text() {
+fn each_mistake_in_a_custom_provider_file_is_reported_at_the_offending_text() {
     assert_eq!(mistake(&[VALID]), None);
     assert_eq!(
         mistake(&[VALID, VALID]).unwrap(),
@@ -106,7 +111,9 @@ fn each_mistake_is_reported_at_the_offending_text() {
         ),
         ("slot", "place", "\"place\": Unknown variant"),
         ("|lower", "|upper", ": Unknown variant `upper`"),
+        // The closing brackets are missing.
         ("\n]}", "", ": EOF while parsing"),
+        // The provider's name is taken.
         ("\"flags\"", "\"vault\"", "vault: This provider is built in"),
         // `random` has no rules, but is built in too.
         (
@@ -136,6 +143,7 @@ fn each_mistake_is_reported_at_the_offending_text() {
             r#""url", "objects": {"aws_db_instance": ["id:password"]}"#,
             "can have `objects`",
         ),
+        // An entry in `references` must name the argument that its attribute repeats.
         (
             "\"rules",
             r#""types": {"flags_switch": {"references": {"token": null}}}, "rules"#,
@@ -148,6 +156,7 @@ fn each_mistake_is_reported_at_the_offending_text() {
             "flag_switch",
             "flag_switch: A type must start with `flags_`",
         ),
+        // A rule can't join a built-in group of rules.
         (
             "\"role",
             r#""group": "kubernetes object", "role"#,
@@ -159,7 +168,8 @@ fn each_mistake_is_reported_at_the_offending_text() {
             "|starts:a",
             "flags_switch: A provider file can only use the forms",
         ),
-        // Values in a user's file are hashed, so both rules must filter `name` the same way.
+        // Only the second rule would lowercase `name`. Values in a user's file are hashed, so both
+        // rules must filter it the same way.
         ("|lower", "", "name: This attribute is stored as a hash"),
         ("name|lower", "a[0].b", "a[0].b: Invalid attribute path"),
         ("name|lower", "@id", "Only `@endpoint`"),
@@ -171,6 +181,7 @@ fn each_mistake_is_reported_at_the_offending_text() {
             "\"cluster\",",
             "cluster: This scope isn't defined in `scopes`",
         ),
+        // A `list` rule must name its list, and a `slot` rule its `effect`.
         ("slot", "list", "The `list` field is required"),
         (
             r#", "effect": "adopts""#,

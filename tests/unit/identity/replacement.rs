@@ -1,6 +1,10 @@
 //! Tests for predicting whether a changed argument forces replacement. We keep only a short digest
-//! of each value in the state, and compare it with the configured value. Generated tables describe
-//! how each argument behaves.
+//! of each value in the state, and compare it with the configured value. Generated *replacement
+//! tables* list facts about how each argument behaves.
+//!
+//! Most cases have the form `(facts, value in state, configured value, result)`. For example, `("",
+//! "80", "443", Replaces)` says that changing an ordinary argument from 80 to 443 forces
+//! replacement. `Same` means that it doesn't.
 
 use gantrycd_identity::replacement::ArgumentChange::{MayReplace, Replaces, Same, Unknown};
 use gantrycd_identity::replacement::{
@@ -27,7 +31,7 @@ fn digests_in_state(instance: Json, path: &str) -> Vec<ValueDigest> {
 }
 
 #[test]
-fn digests_distinguish_false_and_null_from_a_missing_block_or_attribute() {
+fn false_and_null_in_state_are_distinguished_from_a_missing_block_or_attribute() {
     use ValueDigest::{False, NoBlock};
     let encrypted = |attributes| {
         digests_in_state(
@@ -38,6 +42,7 @@ fn digests_distinguish_false_and_null_from_a_missing_block_or_attribute() {
     let with_value = |value| encrypted(json!({ "root_block_device": [{ "encrypted": value }] }));
     assert_eq!(with_value(json!(true)), [ValueDigest::from_bool(true)]);
     assert_eq!(with_value(json!(false)), [False]);
+    // A null value has no digest.
     assert_eq!(with_value(json!(null)), []);
     assert_eq!(encrypted(json!({ "root_block_device": [] })), [NoBlock]);
     // An attribute that is absent from the state, rather than null, is unknown.
@@ -49,7 +54,7 @@ fn digests_distinguish_false_and_null_from_a_missing_block_or_attribute() {
 }
 
 #[test]
-fn sensitive_values_scripts_and_documents_are_not_hashed() {
+fn no_hash_is_kept_of_sensitive_values_scripts_or_documents_in_state() {
     let marked = json!({
         "attributes": { "key_name": "hunter2" },
         "sensitive_attributes": [[{ "type": "get_attr", "value": "key_name" }]],
@@ -106,8 +111,7 @@ fn compare(facts: &str, in_state: &str, configured: &str) -> ArgumentChange {
     argument(facts).compare(&digests(in_state), &configured)
 }
 
-/// Checks cases of the form `(facts, value in state, configured value, result)`. See [`argument`]
-/// and [`compare`] for the notation.
+/// Checks that [`compare`] returns the last element of each case.
 #[track_caller]
 fn check(cases: &[(&str, &str, &str, ArgumentChange)]) {
     for &(facts, in_state, configured, expected) in cases {
@@ -117,7 +121,7 @@ fn check(cases: &[(&str, &str, &str, ArgumentChange)]) {
 }
 
 #[test]
-fn changed_value_forces_replacement_but_a_different_spelling_does_not() {
+fn changing_an_argument_forces_replacement_unless_the_provider_treats_both_values_as_equal() {
     let key = "arn:aws:kms:eu-west-1:111122223333:key/1234";
     let group = "arn:aws:logs:eu-west-1:111122223333:log-group:app";
     check(&[
@@ -129,11 +133,13 @@ fn changed_value_forces_replacement_but_a_different_spelling_does_not() {
         (r#""ignorable""#, "80", "443", Replaces),
         // `0` means that no value was recorded, so this object ignores the argument.
         (r#""ignorable""#, "0", "443", Same),
+        // The ARN of another key.
         ("", key, &key.replace("1234", "5678"), Replaces),
         (r#""may""#, "old", "new", MayReplace),
         // Providers normalize case, spaces, trailing dots and numbers.
         ("", "westeurope", "West Europe", Same),
         ("", "example.com.", "example.com", Same),
+        // Without its trailing dot, `.` is the empty string.
         ("", "", ".", Same),
         ("", "www", ".", Replaces),
         ("", "80", "080.0", Same),
@@ -157,7 +163,7 @@ fn changed_value_forces_replacement_but_a_different_spelling_does_not() {
 }
 
 #[test]
-fn default_value_forces_replacement_only_if_the_state_has_another_value() {
+fn resetting_an_argument_to_its_default_forces_replacement_only_if_state_has_another_value() {
     let with_default = r#""removed", {"default": "gp2"}"#;
     let switch = r#""switch", "removed", {"default": true}"#;
     check(&[
@@ -174,6 +180,7 @@ fn default_value_forces_replacement_only_if_the_state_has_another_value() {
         (r#""removed""#, "gp3", "null", MayReplace),
         // The provider keeps the existing value.
         (r#""removed", "computed""#, "gp3", "null", Same),
+        // The same applies to a Boolean that defaults to true.
         (switch, "null", "true", Same),
         (switch, "false", "true", Replaces),
         (switch, "false", "null", Replaces),
@@ -186,6 +193,7 @@ fn toggling_a_boolean_forces_replacement_in_both_directions() {
     check(&[
         (r#""switch""#, "false", "true", Replaces),
         (r#""switch", "computed""#, "true", "false", Replaces),
+        // Omitting the argument means false, unless the provider keeps the value (`computed`).
         (r#""switch", "removed""#, "true", "null", Replaces),
         (r#""switch", "computed""#, "true", "null", Same),
         (r#""switch", "removed""#, "false", "null", Same),
@@ -196,7 +204,7 @@ fn toggling_a_boolean_forces_replacement_in_both_directions() {
 }
 
 #[test]
-fn list_and_block_changes_force_replacement_as_the_table_specifies() {
+fn adding_or_removing_list_elements_or_blocks_forces_replacement_depending_on_the_argument() {
     let list = r#""list", "lost_element""#;
     check(&[
         // The order of a list doesn't matter, and removing an element only does with
@@ -240,9 +248,10 @@ fn removing_part_of_a_dynamically_typed_value_forces_replacement() {
     ]);
 }
 
-/// An older release cached the arguments `a`, `c`, `cc` and `d`, as one comma-separated field each:
-/// two digests for `a`, false (`f`) for `c`, one digest for `cc`, and nothing for `d`. Today's
-/// table adds `b`, which becomes unknown (`?`), and no longer compares `cc`, which is dropped.
+/// Cached state stores one comma-separated field per argument. An older release wrote `=1 /2,f,=3`
+/// for the arguments `a`, `c` and `cc`, and nothing for `d`. Today's table adds `b`, which becomes
+/// unknown (`?`), and no longer lists `cc`, which is dropped. The digests of `a` (`=1 /2`) and `c`
+/// (`f`) are kept.
 #[test]
 fn argument_missing_from_older_cached_state_is_unknown() {
     let arguments: ArgumentList =
@@ -304,7 +313,7 @@ fn replacement_tables_are_loaded_completely_and_list_no_secret_arguments() {
 /// Cached state stores these strings. `=` starts the hash of a plain value, and `/` the hash of the
 /// last segment of an ARN or path.
 #[test]
-fn cached_value_digests_are_stable_across_releases() {
+fn hashes_of_argument_values_in_cached_state_are_stable_across_releases() {
     let texts = [
         "eu-west-1a",
         "arn:aws:iam::111122223333:role/Deploy",

@@ -4,7 +4,7 @@ use gantrycd_identity::internals::{load_all_rows, load_all_rules};
 use gantrycd_identity::object_noun;
 
 #[test]
-fn each_type_has_a_singular_noun() {
+fn messages_have_a_singular_noun_for_every_resource_type() {
     for (resource_type, noun) in [
         // By default, the noun is the last word of the type.
         ("aws_s3_bucket", "bucket"),
@@ -36,9 +36,9 @@ fn each_type_has_a_singular_noun() {
 /// type's noun, so a rule only needs its own if the conflict is over one part, such as a listener's
 /// port.
 #[test]
-fn cloud_overlap_rules_define_nouns_only_for_parts_of_an_object() {
-    // Leave out the rules for lists, whose noun names an entry, and those from provider files,
-    // which list their types.
+fn conflict_rule_overrides_the_noun_in_messages_only_for_a_part_such_as_a_port() {
+    // Leave out the rules for inline lists, whose noun names one element. Also leave out the rules
+    // from provider files, which are recognized by their non-empty `types`.
     let rules =
         load_all_rules().filter(|rule| rule.list.is_none() && rule.types.names().is_empty());
     let mut nouns = Vec::from_iter(rules.filter_map(|rule| rule.noun));

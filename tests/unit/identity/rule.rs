@@ -1,6 +1,6 @@
-//! Tests that an ignore comment takes precedence over the identity stored in cached state (an
-//! inventory). The rules that decide a resource's identity are tried in order: here first
-//! `comment`, and then `inventory`.
+//! Tests that an ignore comment takes precedence over the identity stored in cached state, which
+//! the code calls an *inventory*. The rules that decide a resource's identity are tried in order:
+//! here first `comment`, and then `inventory`.
 
 use gantrycd_identity::{
     Address, IdOrigin, Identity, NoIdentity, RowAttributes, RuleInput, StateRow,
@@ -9,7 +9,8 @@ use gantrycd_identity::{
 #[test]
 fn ignore_comment_overrides_the_identity_in_cached_state() {
     let address = Address::parse("aws_vpc.v").unwrap();
-    // The provider can be empty, because cached state (an inventory) supplies the identity.
+    // A resource instance with an empty provider name, which is enough because its identity is
+    // cached.
     let row = StateRow::new(address, "".into(), RowAttributes::default());
     let identity = Identity {
         id: "net/a".into(),
@@ -35,11 +36,13 @@ fn ignore_comment_overrides_the_identity_in_cached_state() {
             .map_err(|it| it.name());
         (names.join(" "), decision)
     };
+    // With an ignore comment, the first rule decides that there is no identity.
     let opted_out = Err(NoIdentity::OptedOutByComment.name());
     assert_eq!(
         outcome(true, Ok(&identity)),
         ("comment".to_owned(), opted_out)
     );
+    // Without one, the second rule supplies the cached identity.
     let both_rules = "comment inventory".to_owned();
     assert_eq!(
         outcome(false, Ok(&identity)),

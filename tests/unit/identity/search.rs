@@ -18,7 +18,7 @@ fn stored_form_of_tag_hashes_is_stable_across_releases() {
 /// example, `aws_vpcs` finds `aws_vpc`. That type must find itself, and only its entry may define
 /// filters.
 #[test]
-fn lookup_filters_are_defined_only_on_the_resource_type_that_is_found() {
+fn provider_tables_define_data_source_filters_only_on_the_resource_type_being_looked_up() {
     for (name, entry) in load_all_rows() {
         if let Some(search) = &entry.search {
             assert_eq!(SearchType::find(search.finds).unwrap().finds, search.finds);

@@ -31,7 +31,7 @@ fn states(file: &str, editor: &serde_json::Value) -> StateSettings {
 }
 
 #[test]
-fn most_specific_tool_setting_takes_precedence() {
+fn most_specific_setting_chooses_between_terraform_and_opentofu() {
     let file = indoc! {r#"
         states {
           tool = "terraform"

@@ -5,7 +5,7 @@ use gantrycd_identity::mention::KeyMeaning;
 
 /// The nouns are the key's last word and its last two words. A missing one is empty.
 #[test]
-fn different_spellings_of_an_attribute_name_yield_the_same_nouns() {
+fn kind_of_object_is_read_from_an_attribute_name_regardless_of_case_or_plural() {
     for key in ["vpc_security_group_ids", "SecurityGroups", "SECURITY-GROUP"] {
         assert_eq!(KeyMeaning::find(key).nouns(), ["group", "security_group"]);
     }

@@ -61,7 +61,7 @@ fn different_spellings_of_a_host_or_bucket_name_have_the_same_hash() {
 }
 
 #[test]
-fn string_that_names_no_single_cloud_object_is_not_hashed() {
+fn emails_service_hosts_and_patterns_are_not_taken_for_references_to_a_cloud_object() {
     for text in [
         // People, and a service account that no longer exists.
         "al@shop.example",

@@ -6,7 +6,7 @@ use gantrycd_identity::mention::PlainName;
 
 /// `None` means that the string isn't treated as a name at all.
 #[test]
-fn names_are_classified_by_how_distinctive_they_are() {
+fn string_that_may_name_a_cloud_object_is_rated_from_common_word_to_random() {
     for (text, shape) in [
         // Unrelated objects often share this name.
         ("Default", Some(NameShape::Common)),
@@ -42,7 +42,7 @@ fn names_are_classified_by_how_distinctive_they_are() {
 }
 
 #[test]
-fn name_hash_is_the_same_across_spellings_and_releases() {
+fn cached_hash_of_an_object_name_ignores_url_syntax_and_is_stable_across_releases() {
     let hash = |text| PlainName::find(text).unwrap().id.to_string();
     for text in ["Shop.example.", "https://shop.example/", "shop.example:443"] {
         assert_eq!(hash(text), hash("shop.example"), "{text}");

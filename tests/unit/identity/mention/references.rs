@@ -9,7 +9,7 @@ use gantrycd_support::paths;
 use crate::identity::tables::list_types;
 
 #[test]
-fn every_entry_in_the_reference_table_can_be_loaded() {
+fn every_resource_type_in_references_json_can_be_loaded() {
     let path = paths::repository().join("src/identity/mention/references.json");
     let text = fs::read_to_string(path).unwrap();
     // Make sure that the loop below really covers the table.

@@ -4,13 +4,16 @@
 
 use gantrycd_identity::mention::{Fit, KeyMeaning, TargetTypes, TypeWords};
 
+/// Each case is an attribute's target types, a candidate resource type, and how well it fits. From
+/// best to worst, the candidate is a listed `Type`, shares the attribute's `LastTwoWords` or
+/// `LastWord`, has no connection to it (`None`), or is `Excluded` by the list.
 #[test]
-fn resource_type_is_rated_by_how_well_it_fits_the_referring_attribute() {
+fn resource_types_that_an_attribute_refers_to_are_listed_or_guessed_from_its_name() {
     let guessed_from = |attribute| TargetTypes::to_nouns(&KeyMeaning::find(attribute));
     let only_kms_keys = TargetTypes::to_types(&["aws_kms_key"]);
     for (target_types, resource_type, fit) in [
         (only_kms_keys, "aws_kms_key", Fit::Type),
-        // An alias stands in for its key.
+        // A KMS alias can be used wherever its key can.
         (only_kms_keys, "aws_kms_alias", Fit::Type),
         (only_kms_keys, "aws_key_pair", Fit::Excluded),
         // `*` allows other types too, so this one is neither a match nor excluded.

@@ -21,7 +21,8 @@ fn first_rule(resource_type: &str, role: OverlapRole) -> RuleId {
 /// Repositories may publish to the organization index with different releases, and their keys must
 /// still match.
 #[test]
-fn published_key_hashes_are_stable_across_releases() {
+fn conflict_hashes_published_to_the_organization_index_are_stable_across_releases() {
+    // Supplies the attribute values from which the rules below compute their keys.
     let attributes = |input| match input {
         KeyInput::Attribute("bucket") => known(Some("logs")),
         KeyInput::Attribute("route_table_id") => known(Some("rtb-1")),
@@ -40,23 +41,28 @@ fn published_key_hashes_are_stable_across_releases() {
     assert_eq!(slot.in_realm(&realm), OverlapKey::from(0xd6ef67627918da5d));
     assert_eq!(key(child), OverlapKey::from(0x8a95503eb0be8986));
     assert_eq!(key(content), OverlapKey::from(0x19c656f63dfa2507));
-    // A list entry has room for four hashed parts. A route only uses one, for its destination.
+    // A child also describes its entry in the list, as up to four hashes. A route only uses one,
+    // for its destination, and `u32::MAX` fills the rest.
     assert_eq!(
         json!(child.rule().entries(&attributes)[..]),
         json!([[0x9d6b5d61_u32, u32::MAX, u32::MAX, u32::MAX]])
     );
+    // Each rule has a hash of its own, which identifies it across releases.
     assert_eq!(child.stable_id(), 0x7b690b8b);
     assert_eq!(list.stable_id(), 0x6b94a8a2);
 }
 
-/// Each case is a template, the value of the attribute `a`, and the space-separated results, with
-/// `?` for unknown. In a template, `|` applies a filter, `,` introduces a fallback for an unset
-/// value, `+` collects several values, and `=` starts a constant.
+/// A key template says how to compute part of a key from a resource's attributes. For example, `b,
+/// a|lower + =x` yields two values: the attribute `b`, or the lowercased attribute `a` if `b` is
+/// unset, and the constant `x`.
+///
+/// Each case is a template, the value of `a`, and the resulting values, separated by spaces. `?` is
+/// an unknown value.
 #[test]
-fn key_template_applies_its_filters_and_fallbacks() {
+fn conflict_key_template_normalizes_attribute_values_and_falls_back_if_they_are_unset() {
     let group = "/subscriptions/s/resourcegroups/g";
     let network = "/subscriptions/s/resourcegroups/g/providers/n/networks/v";
-    let subnet = "/subscriptions/S/resourceGroups/G/providers/N/networks/V/subnets/a|/other";
+    let association = "/subscriptions/S/resourceGroups/G/providers/N/networks/V/subnets/a|/other";
     for (template, value, expected) in [
         // `\052` is the DNS escape for `*`.
         ("a|dns", "\\052.Shop.Test.", "*.shop.test"),
@@ -69,13 +75,14 @@ fn key_template_applies_its_filters_and_fallbacks() {
         ("a|no-arn, =default", "arn:aws:events", "?"),
         // `-1` is a valid protocol, but as a port it means all ports.
         ("a|protocol + a|port", "-1", "-1 ?"),
-        // A false flag is unset.
+        // `flag` treats `false` as unset, which leaves only the constant.
         ("a|flag + =x", "false", "x"),
-        // An Azure association joins two IDs with `|`, and belongs to the first.
-        ("a|parent", subnet, network),
-        // A resource group lists its top-level resources, but not nested ones.
+        // An Azure association joins two IDs with `|`. `parent` uses the first, here a subnet.
+        ("a|parent", association, network),
+        // `resource-group` is only known for a top-level resource, not for a nested subnet.
         ("a|resource-group", network, group),
-        ("a|resource-group", subnet, "?"),
+        ("a|resource-group", association, "?"),
+        // `ancestors` lists the prefixes of the ID, from the resource group to the ID itself.
         (
             "a|ancestors",
             network,

@@ -65,6 +65,7 @@ fn generated_reference_page_of_resource_types_is_up_to_date() {
         if !provider_defaults.keys.rules.is_empty() || provider_defaults.import.is_some() {
             page += &describe_type("*", provider_defaults);
         }
+        // Start from the handwritten type entries, and add the types with a generated ID pattern.
         let mut entries = Vec::from_iter(load_all_rows());
         entries.extend(types_with_generated_form().map(|name| (name, ResourceType::find(name))));
         // List only this provider's types, and only those with something to show.
@@ -101,8 +102,11 @@ fn generated_reference_page_of_resource_types_is_up_to_date() {
     );
 }
 
+/// A conflict is found by comparing keys, which are hashes of the arguments that identify the
+/// object. A list's key must therefore be able to equal its child's, and a parent's that of its
+/// content.
 #[test]
-fn list_and_parent_rules_have_a_counterpart_with_the_same_key_shape() {
+fn parent_and_child_conflict_rules_come_in_pairs_with_keys_of_equal_length() {
     for rule in load_all_rules().filter(|rule| rule.role != OverlapRole::Slot) {
         // A list that removes all children when destroyed needs no counterpart, because two such
         // lists already conflict with each other.
@@ -128,7 +132,7 @@ fn list_and_parent_rules_have_a_counterpart_with_the_same_key_shape() {
 /// Another provider can connect to a cluster or database server and create objects in it, which
 /// makes the server their parent.
 #[test]
-fn each_cluster_or_server_type_has_a_rule_for_the_objects_that_it_hosts() {
+fn every_cluster_or_database_server_type_is_declared_the_parent_of_the_objects_it_hosts() {
     for name in ENDPOINT_OBJECTS.keys() {
         let mut rules = own_rules(name, ResourceType::find(name));
         assert!(rules.any(OverlapRule::is_for_host), "{name}");
@@ -280,7 +284,8 @@ fn describe_import_effects() -> String {
     table
 }
 
-/// Renders one rule for the "slot", "list" or "parent" cell.
+/// Renders one rule for the "slot", "list" or "parent" cell, with a ✓ if it was tested with the
+/// real provider.
 fn describe_rule(rule: &OverlapRule) -> String {
     let owners =
         BTreeSet::from_iter(counterparts(rule).map(|it| format!("`{}`", it.resource_type)));

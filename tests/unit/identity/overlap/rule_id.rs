@@ -6,8 +6,9 @@ use gantrycd_identity::ResourceType;
 use gantrycd_identity::internals::TABLES;
 use gantrycd_identity::overlap::RuleId;
 
+/// AWS and Azure both call the inline list `route`, and their route resources must not be mixed up.
 #[test]
-fn child_types_of_an_inline_list_come_from_the_same_provider() {
+fn inline_routes_conflict_only_with_the_route_resource_of_the_same_provider() {
     for (list, child) in [
         ("aws_route_table", "aws_route"),
         ("azurerm_route_table", "azurerm_route"),
@@ -21,7 +22,7 @@ fn child_types_of_an_inline_list_come_from_the_same_provider() {
 /// A stable ID identifies a rule across releases. The role is the part that the resource plays in a
 /// conflict, such as list or child.
 #[test]
-fn every_stable_rule_id_resolves_to_a_rule_of_the_same_type_and_role() {
+fn every_conflict_rule_can_be_looked_up_by_its_stable_id() {
     for id in TABLES.iter().flat_map(|table| table.load_rules()) {
         let (rule, found) = (id.rule(), RuleId::from_stable_id(id.stable_id()));
         let found = found.unwrap().rule();

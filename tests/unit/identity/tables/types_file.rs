@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 /// Putting the rows back into the rest of the file must restore the original, with either line
 /// ending.
 #[test]
-fn splitting_a_type_table_into_entries_loses_nothing() {
+fn splitting_types_json_by_resource_type_loses_nothing() {
     for cloud in CLOUDS {
         for text in [cloud.types, &cloud.types.replace('\n', "\r\n")] {
             let (rest, rows) = cut_out_rows(text).unwrap();

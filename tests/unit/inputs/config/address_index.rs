@@ -1,18 +1,19 @@
-//! Tests for `AddressIndex`, which finds the blocks that may refer to a resource address.
+//! Tests for `AddressIndex`, which finds the blocks that may refer to a resource address. It stores
+//! each block's address as a list of `(name, instance key)` steps, with a number that lookups
+//! return.
 
 use gantrycd_identity::{Address, InstanceKey};
 use gantrycd_inputs::config::AddressIndex;
 
-/// An entry is a list of `(name, instance key)` steps, stored with a position that lookups return.
-/// Entries 0 to 999 are resource `b` in `module.m[0]` to `module.m[999]`, entry 1000 is all of
-/// `module.m`, and entry 1001 is its resource `other`.
 #[test]
-fn lookup_finds_entries_with_the_same_instance_key_or_no_key() {
+fn resource_address_matches_indexed_addresses_with_the_same_instance_key_or_none() {
     let keys: Vec<_> = (0..1000).map(InstanceKey::Index).collect();
     let mut index = AddressIndex::default();
+    // Entries 0 to 999 are the resource `b` in `module.m[0]` to `module.m[999]`.
     for (position, key) in keys.iter().enumerate() {
         index.insert(&[("m", Some(key)), ("b", None)], position);
     }
+    // Entry 1000 is all of `module.m`, and entry 1001 is its resource `other`.
     index.insert(&[("m", None)], 1000);
     index.insert(&[("m", None), ("other", None)], 1001);
     let find = |address| index.find(&Address::parse(address).unwrap());

@@ -24,7 +24,7 @@ fn looking_up_an_unset_argument_does_not_reparse_the_body() {
     let block = MergedBlock::new(BlockRef::new(&file, id));
     // If the file has cached the body, it holds a second reference to it.
     let is_cached = || Arc::strong_count(&file.parse_body_uncached(id)) > 1;
-    // The first query parses the body, and records the names in it.
+    // `is_complete` checks for syntax errors, so it parses the body and records the names in it.
     assert!(block.is_complete());
     file.drop_bodies();
     // These queries are answered from the recorded names, so the body stays dropped.

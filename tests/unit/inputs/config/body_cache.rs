@@ -13,7 +13,7 @@ fn parse(name: &str, text: &str) -> ConfigFile {
 }
 
 #[test]
-fn dropped_bodies_are_parsed_again() {
+fn block_body_evicted_from_the_cache_is_freed_and_parsed_again_on_demand() {
     for (name, text) in [
         (
             "a.tf",

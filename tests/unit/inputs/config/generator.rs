@@ -13,6 +13,7 @@ const TERRAMATE: &str = "// TERRAMATE: GENERATED AUTOMATICALLY DO NOT EDIT\n";
 #[test]
 fn generated_file_is_detected_only_by_a_notice_at_the_top() {
     let generated_by = |name| Some(Generator { name: Some(name) });
+    // The file is generated, but its notice names no tool that we know.
     let generated = Some(Generator { name: None });
     for (text, expected) in [
         (TERRAMATE, generated_by("Terramate")),
@@ -52,7 +53,8 @@ fn generated_file_is_detected_only_by_a_notice_at_the_top() {
 
 #[test]
 fn a_generated_file_has_findings_but_no_fixes() {
-    // Opting out with a bare `null` rather than `"null"` is reported as `bare-null`.
+    // Builds a file that starts with `comment`, and expects a finding whose note is `advice`. The
+    // mistake is a bare `null` in the identity tag, where the string `"null"` was meant.
     let fixture_text = |comment: &str, advice: &str| {
         formatdoc! {r#"
             #- main.tf
@@ -72,7 +74,8 @@ fn a_generated_file_has_findings_but_no_fixes() {
         "# generated, do not edit",
         "this file is generated.",
     ));
-    // On the tag's value and on the resource's name, only a handwritten file offers a quick fix.
+    // Put the cursor on the tag's value, and then on the resource's name. The generated file offers
+    // no quick fix there, whereas the same file without the notice offers one.
     for (code, with_cursor) in [("null }", "$0null }"), ("\"b\"", r#"$0"b""#)] {
         assert_eq!(actions(&generated.replace(code, with_cursor)), [""; 0]);
         assert_eq!(

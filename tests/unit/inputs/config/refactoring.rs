@@ -180,8 +180,9 @@ fn moved_block_rewrites_matching_addresses() {
 
 /// Each case is the block's module, its `from` and `to`, and an address that stays the same.
 #[test]
-fn moved_blocks_do_not_change_other_addresses() {
+fn moved_block_ignores_addresses_that_do_not_match_its_from_argument() {
     let stays = [
+        // The name, type, mode or module differs.
         ("", "x.a", "x.b", "x.c"),
         ("", "x.a", "x.b", "y.a"),
         ("", "x.a", "x.b", "data.x.a"),
@@ -217,16 +218,16 @@ fn moved_blocks_do_not_change_other_addresses() {
     }
 }
 
-/// Each case is the block's `from`, its module, and an address. The first list is covered by the
-/// block, and the second isn't.
+/// Each case is a `removed` block's `from`, the module that contains the block, and an address.
 #[test]
-fn removed_block_without_a_key_covers_all_instances() {
+fn removed_block_covers_all_instances_of_its_resource_or_module_and_nothing_else() {
     let covers = |from: &str, block_module: &str, address: &str| {
         endpoint(from).unwrap().covers(
             &module_path(block_module),
             &Address::parse(address).unwrap(),
         )
     };
+    // The block removes these addresses.
     for (from, block_module, address) in [
         ("x.a", "", "x.a"),
         ("x.a", "", "x.a[1]"),
@@ -239,6 +240,7 @@ fn removed_block_without_a_key_covers_all_instances() {
     ] {
         assert!(covers(from, block_module, address), "{from} {address}");
     }
+    // It leaves these alone, because their name, type, mode, module or key differs.
     for (from, block_module, address) in [
         ("x.a", "", "x.b"),
         ("x.a", "", "y.a"),
@@ -297,6 +299,7 @@ fn import_target_must_be_a_literal_resource_instance_address() {
     }
 }
 
+/// Each case is an `import` block's `to`, an address, and whether the block may import to it.
 #[test]
 fn import_target_with_a_computed_key_may_match_any_instance() {
     let expression = |text: &str| {

@@ -142,7 +142,7 @@ fn hcl_and_yaml_files_parse_to_the_same_settings() {
 /// A variable's value keeps its spelling, so that `1.10` doesn't become `1.1`. A YAML anchor (`&a`)
 /// or a comment must not end up in that text.
 #[test]
-fn anchors_and_comments_are_not_part_of_a_value() {
+fn yaml_anchors_and_comments_do_not_end_up_in_a_github_variable_value() {
     for (path, text, expected) in [
         (
             "/settings.yml",

@@ -1,9 +1,12 @@
 //! Tests for the values that GitHub Actions workflows pass to a stack's input variables.
 //!
-//! Each test edits the fixture [`FILES`], whose stack uses `var.realm` as its realm tag. Every
-//! possible source of that variable holds a different value with a `!`, which is invalid in a
-//! realm. The `malformed-realm` finding therefore underlines the value that won, such as `own!` or
-//! `default!`. If the value is [`UNKNOWN`], there is no finding.
+//! The stack in [`FILES`] uses `var.realm` as its realm tag. Every possible source of that variable
+//! holds a different value with a `!`, which is invalid in a realm. The `malformed-realm` finding
+//! therefore underlines the value that won, or nothing if the value is [`UNKNOWN`].
+//!
+//! Each test edits that fixture with `(old, new)` replacements. For example, `check(&[("vars.OWN",
+//! "vars.BOTH")], "inner!")` makes the workflow pass the GitHub variable `BOTH`, and expects its
+//! value `inner!` to win.
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_checks as checks;
@@ -14,8 +17,11 @@ use indoc::{formatdoc, indoc};
 
 /// A workflow that applies the stack `web` in the environment `live`, and sets `TF_VAR_realm` to
 /// the GitHub variable `OWN`. `OWN` is defined for the environments, `SHARED` for the repository,
-/// and `BOTH` at both levels. Each `#- path` line starts a file, so tests add files by replacing
-/// `#- other` or `other = 1` at the end.
+/// and `BOTH` at both levels.
+///
+/// Each `#- path` line starts a file. Tests add files by replacing `#- other` or `other = 1` at the
+/// end, add a workflow-level `env` by replacing `on: push`, and run a command before the apply by
+/// replacing `tofu init`.
 const FILES: &str = indoc! {r#"
     #- .github/settings.yml
     environments:
@@ -115,15 +121,16 @@ fn malformed_realm_from_a_github_variable_is_reported_in_the_settings_file() {
 }
 
 #[test]
-fn tf_var_is_used_only_if_its_step_certainly_applies_the_stack() {
+fn tf_var_from_a_workflow_step_is_used_only_if_the_step_certainly_applies_the_stack() {
     check(
         &[("tofu apply", "tofu plan -out=x && tofu apply x")],
         "own!",
     );
     // The saved plan was created elsewhere, with its own values.
     check(&[("tofu apply", "tofu apply x")], UNKNOWN);
-    // A reusable workflow, or one with a syntax error, may run with other values.
+    // A reusable workflow may run with other values.
     check(&[("on: push", "on: workflow_call")], UNKNOWN);
+    // So may one that ends in a YAML syntax error.
     check(&[("#- web/main", "  broken: ]\n#- web/main")], UNKNOWN);
     // These may or may not apply the stack. That only matters for a variable that the job sets.
     for not_a_certain_apply in ["cd . && tofu apply", "./apply.sh", "tofu plan"] {
@@ -135,9 +142,10 @@ fn tf_var_is_used_only_if_its_step_certainly_applies_the_stack() {
 
 #[test]
 #[rustfmt::skip]
-fn untraceable_workflow_input_makes_only_lower_precedence_values_unknown() {
-    // Each source takes precedence over the one before it. The second column is the fixture text
-    // that adds the source.
+fn variable_becomes_unknown_only_if_a_workflow_may_set_it_with_higher_precedence() {
+    // The sources of `var.realm`, from weakest to strongest: its default, `terraform.tfvars`, and
+    // the `var_files` and `variables` settings. Each has its value and the fixture text that adds
+    // it.
     let values = [
         ("default!", "other = 1"),
         ("tfvars!", "#- web/terraform.tfvars\nrealm = \"tfvars!\""),
@@ -148,9 +156,9 @@ fn untraceable_workflow_input_makes_only_lower_precedence_values_unknown() {
         ("given!", "#- gantrycd.hcl\nvariables = { realm = \"given!\" }"),
     ];
     let (earlier, apply) = ("tofu init", "tofu apply");
-    // Each case is an edit to the workflow, and the number of `values`, counted from the weakest,
-    // that the edit makes unknown.
-    for (old, new, hidden_count) in [
+    // Each case is workflow text, its replacement, and how many of the four sources, starting with
+    // the weakest, the edited workflow may override.
+    for (old, new, overridden_count) in [
         // These can't set `var.realm` for this stack.
         (earlier, "echo IMAGE=$TAG >> $GITHUB_ENV", 0),
         (earlier, "test -f a && echo A=1 >> $GITHUB_ENV", 0),
@@ -181,14 +189,16 @@ fn untraceable_workflow_input_makes_only_lower_precedence_values_unknown() {
         (apply, "tofu workspace select live && tofu apply -var realm=live", 3),
     ] {
         for (index, (value, files)) in values.into_iter().enumerate() {
-            let expected = if index < hidden_count { UNKNOWN } else { value };
+            let expected = if index < overridden_count { UNKNOWN } else { value };
             check(&[WITHOUT_TF_VAR, (old, new), ("other = 1", files)], expected);
         }
     }
 }
 
+/// `$FILE` is assumed to be `other.tfvars`, which `gantrycd.hcl` lists. That file doesn't set
+/// `realm`, so the default applies.
 #[test]
-fn unknown_var_file_option_is_assumed_to_match_the_var_files_setting() {
+fn var_file_option_with_a_computed_path_is_assumed_to_be_the_file_listed_in_gantrycd_hcl() {
     let var_files = (
         "other = 1",
         indoc! {r#"
@@ -226,7 +236,7 @@ fn tf_var_is_unknown_if_an_earlier_command_may_interfere_with_the_apply() {
 }
 
 #[test]
-fn tf_var_is_unknown_if_an_if_condition_may_exclude_its_value() {
+fn tf_var_is_unknown_if_the_step_condition_is_false_or_depends_on_matrix_or_vars() {
     for (condition, expected) in [
         // The condition is never true, or depends on the values that the step runs with.
         ("false", UNKNOWN),
@@ -258,9 +268,10 @@ fn tf_var_is_known_only_if_built_from_literals_and_known_github_variables() {
     // The settings file declares neither secrets nor the organization's variables.
     check(&[("vars.OWN", "secrets.OWN")], UNKNOWN);
     check(&[("vars.OWN", "vars.OF_ORGANISATION")], UNKNOWN);
-    // Terraform's variable names are case-sensitive.
+    // Terraform's variable names are case-sensitive, so `TF_VAR_REALM` has no effect.
     let other_case = ("TF_VAR_realm", "TF_VAR_REALM");
     check(&[other_case], "default!");
+    // Nor does it override a `TF_VAR_realm` that an earlier step exports.
     check(
         &[
             other_case,
@@ -276,6 +287,7 @@ fn tf_var_is_known_only_if_all_applies_pass_the_same_value() {
     let matrix = ("environment: live", "environment: ${{ matrix.stage }}");
     check(&[matrix], UNKNOWN);
     check(&[matrix, ("vars.OWN", "vars.BOTH")], "inner!");
+    // The job may run in any environment.
     check(
         &[("environment: live", "environment: ${{ inputs.stage }}")],
         UNKNOWN,
@@ -287,13 +299,16 @@ fn tf_var_is_known_only_if_all_applies_pass_the_same_value() {
 /// Outside a step's own `env`, GitHub's documentation and its runner disagree about which level
 /// wins, so the value is unknown unless both levels agree.
 #[test]
-fn environment_variable_overrides_a_repository_variable_only_in_step_env() {
-    // `in_job` dedents the `env` key, which moves it from the step to the job.
+fn github_environment_variable_certainly_overrides_a_repository_variable_only_in_step_env() {
+    // `both` passes the variable that is `inner!` in the environment and `outer!` in the
+    // repository. `in_job` dedents the `env` key, which moves it from the step to the job.
     let (both, in_job) = (("vars.OWN", "vars.BOTH"), ("        env:", "    env:"));
     check(&[both], "inner!");
     check(&[in_job], "own!");
     check(&[both, in_job], UNKNOWN);
+    // Both levels now have the same value.
     check(&[both, in_job, ("outer!", "inner!")], "inner!");
+    // The step reads `BOTH` indirectly, through the workflow's `env`.
     check(
         &[
             ("vars.OWN", "env.X"),
@@ -323,6 +338,7 @@ fn repository_variable_is_used_only_if_the_environment_cannot_override_it() {
     check(&[shared], UNKNOWN);
     // The job has no environment.
     check(&[shared, ("environment: live", "")], "shared!");
+    // With `prune`, the environment only has the variables that the file lists.
     check(&[shared, prune], "shared!");
     // `unmanaged` lists no variables, so `prune` doesn't apply to them.
     check(
@@ -333,7 +349,7 @@ fn repository_variable_is_used_only_if_the_environment_cannot_override_it() {
         ],
         UNKNOWN,
     );
-    // The cache shows whether the environment overrides `SHARED`.
+    // The cache shows that the environment doesn't define `SHARED`, and then that it does.
     check(&[shared, ("#- other", &cache)], "shared!");
     check(
         &[shared, ("#- other", &cache), ("CACHED", "SHARED")],
@@ -342,11 +358,12 @@ fn repository_variable_is_used_only_if_the_environment_cannot_override_it() {
 }
 
 #[test]
-fn error_in_the_settings_file_makes_only_the_affected_variable_unknown() {
-    // An empty value is an error, but `SHARED` isn't the variable in use.
+fn invalid_variable_in_the_github_settings_file_leaves_the_other_variables_known() {
+    // `SHARED` becomes empty, which is an error, but the workflow passes `BOTH`.
     check(&[("vars.OWN", "vars.BOTH"), ("shared!", "''")], "inner!");
-    // Names are case-insensitive, so `OWN` is now declared twice.
+    // `BOTH` is renamed to `own`. Names are case-insensitive, so `OWN` is now declared twice.
     check(&[("name: BOTH", "name: own")], UNKNOWN);
+    // The environment's `BOTH` becomes empty. The repository's value must not be used instead.
     check(
         &[
             ("vars.OWN", "vars.BOTH"),
@@ -379,7 +396,8 @@ fn var_option_makes_the_value_from_a_var_file_unknown() {
 }
 
 #[test]
-fn tfvars_files_and_options_override_tf_var() {
+fn tfvars_files_and_var_options_override_tf_var_environment_variables() {
+    // Replaces `other.tfvars` with a `terraform.tfvars` that sets `realm`.
     let tfvars = (
         "other.tfvars\nother = 1",
         "web/terraform.tfvars\nrealm = \"tfvars!\"",
@@ -394,7 +412,7 @@ fn tfvars_files_and_options_override_tf_var() {
         &[("tofu init", "cp other.tfvars web/a.auto.tfvars")],
         UNKNOWN,
     );
-    // A `-var-file` only matters if it sets `realm` or can't be read.
+    // A `-var-file` has no effect unless it sets `realm`, or is missing (here, renamed).
     check(&[var_file], "own!");
     check(&[var_file, ("other = 1", "realm = 1")], UNKNOWN);
     check(&[var_file, ("#- other", "#- missing")], UNKNOWN);
@@ -411,6 +429,7 @@ fn tf_var_is_unknown_if_the_applied_terraform_workspace_is_ambiguous() {
             #- other"},
     );
     check(&[blue], UNKNOWN);
+    // `TF_WORKSPACE` settles which one, but only as a literal in `env`.
     check(&[blue, ("on: push", "env: { TF_WORKSPACE: blue }")], "own!");
     check(
         &[("on: push", "env: { TF_WORKSPACE: '${{ inputs.x }}' }")],
@@ -421,10 +440,12 @@ fn tf_var_is_unknown_if_the_applied_terraform_workspace_is_ambiguous() {
 
 #[test]
 fn tf_var_is_parsed_as_an_expression_for_non_primitive_types() {
+    // Each case replaces the variable's default with a type.
     let default = r#"default = "default!""#;
     check(&[(default, "type = string")], "own!");
     // `own!` isn't a valid expression.
     check(&[(default, "type = any")], UNKNOWN);
+    // `OWN` now holds a map, and the tag uses its element `a`.
     let object = ("own!", r#"'{ a = "b!" }'"#);
     check(
         &[
@@ -439,7 +460,7 @@ fn tf_var_is_parsed_as_an_expression_for_non_primitive_types() {
 /// The edits accumulate. Each names a file, the text to replace, its replacement, and the realm
 /// that is underlined afterwards. A file that becomes empty is deleted.
 #[test]
-fn incremental_updates_match_a_fresh_analysis() {
+fn editing_workflows_or_github_settings_gives_the_same_findings_as_a_fresh_analysis() {
     let fixture = Fixture::new(FILES);
     let (mut workspace, mut analyzer, editor_settings) = (
         fixture.workspace(),
@@ -452,6 +473,7 @@ fn incremental_updates_match_a_fresh_analysis() {
     for (path, old, new, expected) in [
         (settings, "own!", "edited!", "edited!"),
         (workflow, "vars.OWN", "vars.SHARED", UNKNOWN),
+        // Create the cache, which shows that the environment doesn't override `SHARED`.
         (".gantrycd/github.json", "", CACHE, "shared!"),
         (
             workflow,
@@ -459,6 +481,7 @@ fn incremental_updates_match_a_fresh_analysis() {
             "apply -var-file=../other.tfvars",
             "shared!",
         ),
+        // The variable file starts to set `realm`, and then stops again.
         ("other.tfvars", "other", "realm ", UNKNOWN),
         ("other.tfvars", "realm ", "other", "shared!"),
         // An HCL settings file takes precedence over the YAML one, and this one declares nothing.

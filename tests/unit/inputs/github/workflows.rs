@@ -1,5 +1,5 @@
 //! Tests for working out which directories a GitHub Actions workflow applies, and with which
-//! variables and Terraform workspace. Results are compact descriptions, explained at [`applies`].
+//! variables and Terraform workspace.
 
 mod mentions;
 mod scripts;
@@ -100,6 +100,7 @@ fn working_directory_of_the_step_overrides_job_and_workflow_defaults() {
         step_applies("run: tofu -chdir=../web apply\nworking-directory: ./live/api/"),
         ["live/web"]
     );
+    // The workflow's default directory is `a`. The arguments add a line to the step and the job.
     let with_defaults = |step: &str, job: &str| {
         applies(&formatdoc! {"
             defaults: {{ run: {{ working-directory: a }} }}
@@ -123,7 +124,7 @@ fn working_directory_of_the_step_overrides_job_and_workflow_defaults() {
 }
 
 #[test]
-fn computed_working_directory_is_reduced_to_its_known_prefix() {
+fn computed_apply_directory_keeps_its_known_prefix_and_external_or_indirect_applies_are_ignored() {
     for (step, expected) in [
         (
             "run: tofu apply\nworking-directory: live/${{ inputs.stack }}",
@@ -139,11 +140,12 @@ fn computed_working_directory_is_reduced_to_its_known_prefix() {
             "run: tofu -chdir=$STACK apply\nworking-directory: live",
             "./**",
         ),
-        // A `cd` may have no effect, so one yields two candidates, and several may end up anywhere.
+        // A `cd` may have no effect, so both directories are candidates.
         (
             "run: cd web && tofu apply\nworking-directory: live",
             "live? live/web?",
         ),
+        // After several `cd` commands, the apply may run anywhere.
         ("run: cd live && cd web && tofu apply", "./**"),
     ] {
         assert_eq!(step_applies(step).join(" "), expected, "{step}");
@@ -164,7 +166,8 @@ fn computed_working_directory_is_reduced_to_its_known_prefix() {
 }
 
 #[test]
-fn applies_outside_the_checkout_of_this_repository_are_ignored() {
+fn apply_in_a_checkout_of_another_repository_or_ref_is_ignored() {
+    // `inputs` configures the checkout that precedes two applies, in `a` and `b/c`.
     let checkout = |inputs: &str| {
         job_applies(&formatdoc! {"
             steps:
@@ -174,9 +177,11 @@ fn applies_outside_the_checkout_of_this_repository_are_ignored() {
               - run: tofu -chdir=b/c apply"})
     };
     assert_eq!(checkout("fetch-depth: 0"), ["a", "b/c"]);
-    // `b` holds another repository, this one, and then another ref of this one.
+    // `b` holds another repository, so the apply in `b/c` is ignored.
     assert_eq!(checkout("repository: acme/b, path: b"), ["a"]);
+    // `b` holds this repository, so `b/c` is its directory `c`.
     assert_eq!(checkout("path: b"), ["a", "c"]);
+    // `b` holds another ref, whose code may differ from ours.
     assert_eq!(checkout("path: b, ref: old"), ["a"]);
     assert_eq!(checkout("repository: acme/infra"), NO_APPLIES);
 }
@@ -197,6 +202,7 @@ fn step_env_overrides_job_env_which_overrides_workflow_env() {
     );
 }
 
+/// Each case is the YAML value of `TF_VAR_x` in the apply step, and what it resolves to.
 #[test]
 fn only_literals_and_github_variables_are_resolved_in_env_values() {
     for (value, expected) in [
@@ -360,6 +366,7 @@ fn each_matrix_combination_is_a_separate_apply() {
 
 #[test]
 fn terraform_workspace_comes_from_tf_workspace_or_else_workspace_select() {
+    // Takes the job's `env`, and a subcommand to run before the apply.
     let workspace = |env: &str, before: &str| {
         job_applies(&formatdoc! {"
             env: {{ {env} }}
@@ -378,7 +385,7 @@ fn terraform_workspace_comes_from_tf_workspace_or_else_workspace_select() {
 }
 
 #[test]
-fn malformed_workflows_apply_nothing() {
+fn no_apply_step_is_found_in_a_malformed_workflow() {
     for workflow in [
         "",
         "[]",

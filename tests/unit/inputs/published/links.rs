@@ -21,7 +21,7 @@ fn github_gitlab_and_bitbucket_have_default_link_templates() {
 }
 
 #[test]
-fn templates_that_are_not_plain_web_urls_are_rejected() {
+fn source_link_templates_that_are_not_plain_web_urls_are_rejected() {
     for template in [
         // Schemes other than HTTP and HTTPS.
         "javascript:alert(1)",

@@ -37,7 +37,7 @@ fn addresses(settings: &str) -> Vec<String> {
 /// Although `**` matches every directory, it neither turns `modules/unused` into a stack nor
 /// changes the `local` backend.
 #[test]
-fn glob_block_configures_every_partial_backend() {
+fn backend_config_for_a_stack_glob_completes_every_partial_backend() {
     let settings = indoc! {r#"
         stack "**" {
           backend_config = { bucket = "st", key = "{directory:2..}/terraform.tfstate" }
@@ -62,7 +62,7 @@ fn glob_block_configures_every_partial_backend() {
 /// `live/a` takes its key from its own block and its bucket from the glob. The last block matches
 /// `live/b`, but sets no `backend_config`, so it doesn't hide the glob's.
 #[test]
-fn matching_stack_blocks_are_merged_and_an_exact_label_takes_precedence() {
+fn backend_config_for_one_stack_is_merged_over_the_backend_config_for_a_glob() {
     let settings = indoc! {r#"
         stack "live/a" { backend_config = { key = "old" } }
         stack "live/*" { backend_config = { bucket = "st", key = "{directory}" } }
@@ -72,7 +72,7 @@ fn matching_stack_blocks_are_merged_and_an_exact_label_takes_precedence() {
         addresses(settings),
         ["live/a s3:st/old", "live/b s3:st/live/b"]
     );
-    // `null` removes the key that the glob would supply.
+    // `key = null` in the block for `live/a` removes the key that the glob would supply.
     let removed = settings.replace("\"old\"", "null");
     assert_eq!(addresses(&removed)[0], "live/a ?");
 }
@@ -100,7 +100,7 @@ fn each_backend_environment_becomes_its_own_stack() {
 }
 
 #[test]
-fn backend_config_overrides_backend_files() {
+fn backend_config_setting_overrides_values_from_tfbackend_files() {
     let settings = indoc! {r#"
         stack "live/a" { backend_config = { key = "a/{environment}" } }
         #- live/a/dev.tfbackend
@@ -111,7 +111,7 @@ fn backend_config_overrides_backend_files() {
 }
 
 #[test]
-fn a_placeholder_without_a_value_leaves_the_address_unknown() {
+fn state_address_is_unknown_if_a_placeholder_in_the_backend_key_has_no_value() {
     // These stacks have no environment, and their paths only have two segments.
     for key in ["{environment}", "{directory:3}"] {
         let settings =
@@ -120,6 +120,7 @@ fn a_placeholder_without_a_value_leaves_the_address_unknown() {
     }
 }
 
+/// `workspace-file` is the code of findings about mistakes in `gantrycd.hcl`.
 #[test]
 fn invalid_arguments_and_secrets_are_reported_and_ignored() {
     check(indoc! {r#"
@@ -185,6 +186,7 @@ fn two_stacks(key: &str, backend_mark: &str, output_mark: &str) -> String {
 #[test]
 fn missing_output_and_shared_state_checks_use_backend_config() {
     // With this key, the remote state resolves to `dev/net`, so its missing output is noticed.
+    // `output` is a `^^^` line, indented to underline `vpc` in the output reference.
     let column = "  vpc_id = data.terraform_remote_state.dev.outputs.".len();
     let output = format!("{:column$}^^^ missing-output", "");
     check(&two_stacks("{directory}", "", &output));

@@ -6,7 +6,7 @@ use gantrycd_inputs::internals::find_invalid_placeholder;
 use gantrycd_inputs::settings::fill_placeholders;
 
 #[test]
-fn directory_segments_can_be_selected_from_either_end() {
+fn directory_placeholder_selects_path_segments_from_either_end() {
     for (text, expected) in [
         ("plain", Some("plain")),
         (

@@ -12,6 +12,7 @@ use serde_json::{Value as Json, json};
 
 use super::named;
 
+/// The `é` characters check that multi-byte text doesn't disturb the recovery from an error.
 #[test]
 fn a_syntax_error_disables_only_its_own_block() {
     // Sets `parallelism` to `value`, checks that the other blocks still apply, and returns the
@@ -48,7 +49,8 @@ fn a_syntax_error_disables_only_its_own_block() {
         5,
         "a type error keeps the rest of the block"
     );
-    // A syntax error discards the whole `states` block, so the timeout falls back to its default.
+    // Each of these values is a syntax error. That discards the whole `states` block, so the
+    // timeout falls back to its default.
     let default_timeout = keys::TIMEOUT_SECONDS;
     for broken in [
         "",

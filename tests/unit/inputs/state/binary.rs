@@ -29,7 +29,7 @@ const STATE: &str = indoc! {r#"
       "instances": [{"attributes": {}}]}]}"#};
 
 #[test]
-fn decoding_restores_the_state() {
+fn state_survives_a_round_trip_through_the_binary_encoding() {
     let cached_state = indoc! {r#"
         {"version": 1, "name": "a", "cached_at": 7, "facts": ["ids"], "resources": [
             {"address": "aws_vpc.a", "attributes": {"arn": "arn:a"}},
@@ -54,7 +54,7 @@ fn cached_state_with_identities_but_no_attributes_cannot_be_encoded() {
 }
 
 #[test]
-fn damaged_bytes_do_not_panic() {
+fn decoding_truncated_or_corrupted_state_does_not_panic() {
     let bytes = encode(&read(STATE.as_bytes()).unwrap()).unwrap();
     // At each position, cut the encoding off, and then overwrite the byte with boundary values.
     for at in 0..bytes.len() {

@@ -6,7 +6,7 @@ use gantrycd_inputs::github::file::SettingPath;
 use gantrycd_inputs::internals::Provenance;
 
 #[test]
-fn setting_path_is_resolved_by_its_longest_recorded_prefix() {
+fn parsed_github_setting_is_mapped_back_to_its_original_position_in_the_file() {
     let path = |text: &str| SettingPath::new(text);
     let mut provenance = Provenance::default();
     // Each call gives a logical path, and then the path where it is written.

@@ -80,7 +80,7 @@ fn variable_named_only_in_a_comment_stays_known() {
 }
 
 #[test]
-fn computed_names_and_unknown_files_may_set_any_variable() {
+fn var_option_with_a_computed_name_or_an_unreadable_var_file_makes_all_variables_unknown() {
     for steps in [
         r#"run: ./apply.sh -var "$key=$value""#,
         "run: ./apply.sh -var-file=values.json",
@@ -88,7 +88,8 @@ fn computed_names_and_unknown_files_may_set_any_variable() {
         "{ uses: acme/apply@v1, with: { var_file: '${{ inputs.file }}' } }",
     ] {
         assert!(!is_n_known(steps, ""), "{steps}");
-        // Once a step certainly applies `a`, the other one is assumed to be for another stack.
+        // Once another step certainly applies `a`, this step is assumed to be for another stack.
+        // The script is added as an empty file, because a missing one might set anything.
         let with_plain_apply = format!("{steps}\n- run: tofu -chdir=a apply");
         assert!(is_n_known(&with_plain_apply, "#- apply.sh\n"), "{steps}");
     }
@@ -103,11 +104,13 @@ fn tf_var_exported_by_a_job_affects_only_the_stacks_that_it_may_apply() {
         let steps = format!("run: echo \"TF_VAR_n=$STAGE\" >> $GITHUB_ENV\n- {step}");
         is_n_known(&steps, "#- c.sh\ntofu -chdir=c apply\n")
     };
+    // These steps only run Terraform in `c`, so they don't affect stack `a`.
     let elsewhere = "{ run: terraform apply, working-directory: c }";
     for step in [
         elsewhere,
         "run: cd c && terragrunt apply",
         "run: tofu -chdir=c/$PART $ACTION",
+        // This script only applies `c`.
         "run: ./c.sh",
     ] {
         assert!(is_known(step), "{step}");
@@ -144,11 +147,12 @@ fn workflow_env_applies_to_every_job_but_job_env_only_to_its_own() {
                 env: {any_env}
             env: {workflow_env}
         "};
+        // `date` is a harmless step for the main workflow. The jobs under test are in `two.yml`.
         is_n_known("run: date", &workflow)
     };
     assert!(is_known(["{}", "{ TF_VAR_n: x }", "{}"]));
     assert!(!is_known(["{}", "{}", "{ TF_VAR_n: x }"]));
     assert!(!is_known(["{ TF_VAR_n: x }", "{}", "{}"]));
-    // A YAML anchor lets one job reuse text from elsewhere in the file.
+    // Through a YAML alias, the second job receives the first one's `env`.
     assert!(!is_known(["{}", "&all { TF_VAR_n: x }", "*all"]));
 }

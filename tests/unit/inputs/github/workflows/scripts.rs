@@ -87,6 +87,7 @@ fn shell_script_makes_only_the_variables_that_it_sets_unknown() {
         ("run: timeout 9 ci/inner", inner),
         (r#"run: echo "$(ci/inner)""#, inner),
         ("{ run: bash -e inner, working-directory: ci }", inner),
+        // One script sources another.
         (
             "run: sh a.sh",
             &formatdoc! {"
@@ -94,6 +95,8 @@ fn shell_script_makes_only_the_variables_that_it_sets_unknown() {
                 . ci/inner
                 {inner}"},
         ),
+        // A local action runs the line itself, through a script, or through a second action in
+        // `other`.
         ("uses: ./setup", &composite("run: LINE")),
         (
             "uses: ./setup",
@@ -104,6 +107,7 @@ fn shell_script_makes_only_the_variables_that_it_sets_unknown() {
             &(composite("uses: ./other") + &composite("run: LINE").replace("setup", "other")),
         ),
     ] {
+        // The line sets the realm, may set any variable, and finally sets an unrelated one.
         check(step, &files.replace("LINE", SETS_REALM), Realm::Unknown);
         check(
             step,
@@ -161,6 +165,7 @@ fn script_that_writes_an_auto_tfvars_file_makes_variables_unknown() {
         "#- a.sh\n./values > web/a.auto.tfvars",
         Realm::Unknown,
     );
+    // `a.sh` comes last, so the text appended below becomes its content.
     let files = indoc! {r#"
         #- web/terraform.tfvars
         realm = "file!"

@@ -3,8 +3,9 @@
 use gantrycd_inputs::github::workflows::split_commands;
 use gantrycd_inputs::internals::UNKNOWN;
 
-/// Checks the commands in `script`. In `expected`, `|` separates a command's words, and `?` stands
-/// for text that is only known at run time.
+/// Checks the commands in `script`. Each string in `expected` is one command with its words joined
+/// by `|`, which isn't a pipe here: the script `a b; c` is `["a|b", "c"]`. `?` stands for text that
+/// is only known at run time.
 #[track_caller]
 fn check(script: &str, expected: &[&str]) {
     let commands = split_commands(script);
@@ -18,6 +19,7 @@ fn check(script: &str, expected: &[&str]) {
 fn commands_are_split_at_operators_and_newlines() {
     check("a b\nc", &["a|b", "c"]);
     check("a && b || c; d | e & f", &["a", "b", "c", "d", "e", "f"]);
+    // A continued line, a comment or parentheses don't add a command.
     check("a \\\n  -b \\\n  -c", &["a|-b|-c"]);
     check("a # b\n# c\nd#e", &["a", "d#e"]);
     check("(a b)", &["a|b"]);
@@ -27,6 +29,7 @@ fn commands_are_split_at_operators_and_newlines() {
 fn backslash_continues_a_line_except_in_comments_heredocs_and_single_quotes() {
     check("a\\\nb \"c\\\nd\"", &["ab|cd"]);
     check("a # b \\\nc", &["a", "c"]);
+    // An escaped backslash doesn't continue the line either.
     check("a b\\\\\nc", &["a|b\\", "c"]);
     check("a <<'X'\nb \\\nX\nc", &["a", "c"]);
     check("a 'b\\\nc'", &["a|b\\\nc"]);
@@ -34,7 +37,7 @@ fn backslash_continues_a_line_except_in_comments_heredocs_and_single_quotes() {
 }
 
 #[test]
-fn quotes_are_removed() {
+fn quoted_text_stays_one_word_and_loses_its_quotes() {
     check(
         r#"a 'b c' "d e" f\ g "h\"i" 'j'k"#,
         &["a|b c|d e|f g|h\"i|jk"],
@@ -45,6 +48,7 @@ fn quotes_are_removed() {
 #[test]
 fn shell_expansions_and_globs_become_unknown_text() {
     check(r#"a $B ${C}d "e$(f "g" ')')h" `i`"#, &["a|?|?d|e?h|?"]);
+    // `*`, `?` and a leading `~` are expanded, but a lone `$` and a trailing `~` aren't.
     check("a *.x b? ~/c $ d~", &["a|?.x|b?|?/c|$|d~"]);
 }
 

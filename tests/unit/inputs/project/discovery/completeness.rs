@@ -6,10 +6,11 @@
 use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
-/// Each case is two pieces of fixture text to append to `a/main.tf`, followed by the completeness
-/// of the stack's files, input variables and state, in that order.
+/// Each case is two pieces of fixture text to append to `a/main.tf`, and the expected result. That
+/// has three words, for the stack's files, its input variables and its state. Each is either
+/// `Complete` or `Partial(REASON)`.
 #[test]
-fn partly_known_stack_records_why_its_information_is_incomplete() {
+fn stack_records_why_its_files_variables_or_state_are_only_partly_known() {
     let state = "#- a/terraform.tfstate\naws_vpc.v id=x\n";
     let partial_backend = indoc! {r#"
         terraform {
@@ -36,7 +37,8 @@ fn partly_known_stack_records_why_its_information_is_incomplete() {
         (remote_backend, state, "Complete Complete Partial(RemoteCopy)"),
         // A `.tfvars` file elsewhere may be passed on the command line.
         (remote_backend, "#- x.tfvars\nv = 1\n", "Complete Partial(CommandLine) Partial(NotFetched)"),
-        // A pipeline that completes the backend probably passes variables too.
+        // A pipeline that completes the backend, with or without a backend file, probably passes
+        // variables too.
         (partial_backend, "", "Complete Partial(ConfiguredElsewhere) Partial(NotFetched)"),
         (partial_backend, "#- a/x.tfbackend\n", "Complete Partial(MissingVarFiles) Partial(NotFetched)"),
         // Another version of the state is invalid JSON.

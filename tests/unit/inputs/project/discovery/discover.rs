@@ -1,9 +1,9 @@
-//! Tests for finding the stacks in a project, and for pairing each with its state file. A stack in
-//! a non-default Terraform workspace is directory `DIRECTORY@WORKSPACE`, and the files in
-//! `.gantrycd/state` are cached state.
+//! Tests for finding the stacks in a project, and for pairing each with its state file and each
+//! resource instance with its block. A stack in a non-default Terraform workspace is named
+//! `DIRECTORY@WORKSPACE`. `.gantrycd/state` holds cached copies of fetched state.
 //!
 //! In the fixtures, `#- path` starts a file. A line such as `aws_vpc.v id=x` is a resource instance
-//! in a state file. Its `id=` tag doesn't matter here.
+//! in a state file, and the value after `id=` doesn't matter here.
 
 use gantrycd_base::text::Source;
 use gantrycd_support::fixture::Fixture;
@@ -108,6 +108,7 @@ fn older_serial_of_the_same_state_is_not_a_separate_stack() {
         "#- c/main.tf\n",
         // A root module keeps its own state, even if another one has the same lineage.
         &state_file("c/terraform.tfstate", "l", 4),
+        // A standalone copy isn't a stack even if it has a higher serial.
         &state_file("old.tfstate", "l", 5),
     ];
     assert_eq!(
@@ -175,8 +176,9 @@ fn errored_tfstate_replaces_an_older_state_with_the_same_lineage() {
     );
 }
 
-/// Only stack `a` gets its workspaces. `b` and `c` name the same directory, `d` names an unknown
-/// one, and `e` uses another backend, so those state files become stacks of their own.
+/// Only `a` is paired with the state in its `workspace_dir`. `b` and `c` name the same directory,
+/// `d` names an unknown one, and `e` uses another backend, so those state files become stacks of
+/// their own.
 #[test]
 fn workspace_dir_is_used_only_if_it_clearly_belongs_to_one_local_backend() {
     let backend = |directory: &str| {
@@ -262,7 +264,8 @@ fn editing_workspace_dir_reassigns_its_state_files_to_the_stack() {
 }
 
 /// `terraform show -json` can print a state or a plan. The state is preferred (`a`), and a plan is
-/// the fallback (`b`). Without configuration next to it, the file is ignored (`c`).
+/// the fallback (`b`). The output is ignored without configuration next to it (`c`), and is also
+/// recognized when saved as `terraform.tfstate` (`d`).
 #[test]
 fn show_json_output_next_to_configuration_is_used_as_state() {
     let show = r#"{"format_version": "1.0", "values": {"root_module": {}}}"#;
@@ -320,7 +323,7 @@ fn show_json_beside_a_called_module_is_ignored() {
 /// The path of the cache file and its `directory` field are irrelevant. Stack `a` keeps its local
 /// state, which has the same lineage and is newer.
 #[test]
-fn cached_state_is_matched_to_a_stack_by_its_name_field() {
+fn cached_state_is_matched_to_a_stack_by_the_name_inside_it_rather_than_its_path() {
     let cached_state = |name: &str, serial: u32| {
         format!(
             r#"{{"version": 1, "name": "{name}", "directory": "x", "workspace": "default", "state": {{"path": "p", "format": "state-v4", "serial": {serial}, "lineage": "{name}/terraform.tfstate"}}, "resources": []}}"#

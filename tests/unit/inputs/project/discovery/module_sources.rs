@@ -49,8 +49,9 @@ fn bucket_action(snapshot: &Snapshot) -> Action {
     snapshot.stacks.plan_at(0).rows[0].change.action
 }
 
-/// A value from a `.tfvars` file is certain. A default is only trusted if `tofu init` installed the
-/// same module.
+/// `var.kind` selects the module. A value from a `.tfvars` file is certain, whereas a default is
+/// only trusted if `tofu init` installed the same module. Each case is the body of the variable
+/// block, extra files, and whether the bucket is predicted to be destroyed.
 #[test]
 fn destroy_is_predicted_only_if_the_module_source_is_certain() {
     let tfvars = "#- app/terraform.tfvars\nkind = \"emptied\"\n";
@@ -76,7 +77,7 @@ fn destroy_is_predicted_only_if_the_module_source_is_certain() {
 }
 
 #[test]
-fn editing_a_variable_in_the_source_switches_the_module() {
+fn editing_a_variable_used_in_a_module_source_switches_the_called_module() {
     let files = format!("{STATE}#- app/terraform.tfvars\nkind = \"kept\"\n");
     let fixture = app_fixture(&app("\"../modules/${var.kind}\"", ""), &files);
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
@@ -109,6 +110,7 @@ fn partly_unknown_source_matches_directories_by_its_known_prefix_and_suffix() {
             "modules/kept modules/emptied modules/deleted shared/inner",
         ),
         ("\"../modules/k${var.kind}\"", "modules/kept"),
+        // This expands to `../modules/${var.kind}ed/`, so the name must end in `ed`.
         (
             "\"${local.start}ed/\"",
             "modules/emptied modules/deleted shared/inner",
@@ -161,6 +163,7 @@ fn unused_modules_and_symlinked_shared_files_are_not_stacks() {
         let snapshot = fixture.snapshot();
         Vec::from_iter(snapshot.stacks.plan_all().map(|it| it.name.to_string())).join(" ")
     };
+    // `app` calls `modules/kept`. Each case adds a directory, and lists the resulting stacks.
     for (files, expected) in [
         // Next to a called module, this is just an unused module, despite its provider block.
         (format!("#- modules/old/main.tf\n{uncalled_module}"), "app"),

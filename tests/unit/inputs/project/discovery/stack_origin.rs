@@ -61,7 +61,7 @@ fn directory_with_an_at_sign_has_its_own_settings_and_terraform_workspaces() {
 }
 
 #[test]
-fn stack_name_is_split_after_the_longest_existing_directory() {
+fn stack_name_with_at_signs_is_split_into_the_longest_existing_directory_and_a_workspace() {
     for (name, directory, workspace) in [
         ("app", "app", "default"),
         ("app@dev", "app", "dev"),

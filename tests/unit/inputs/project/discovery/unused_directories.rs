@@ -19,7 +19,7 @@ const VPC: &str = "resource \"aws_vpc\" \"v\" {}\n";
 /// Each case is a directory with one resource, the fixture text to append to its `main.tf`, and the
 /// guessed role. `None` means that the directory isn't listed as unused.
 #[test]
-fn role_of_an_unused_directory_is_guessed_from_its_path_and_variables() {
+fn unused_directory_is_guessed_to_be_a_stack_or_a_module_from_its_path_and_variables() {
     let (needs_value, call) = (
         "variable \"v\" {}\n",
         "module \"m\" { source = \"../stacks/a\" }\n",
@@ -64,7 +64,7 @@ fn role_of_an_unused_directory_is_guessed_from_its_path_and_variables() {
 /// A `stack` block with the glob `stacks/*` makes `stacks/a` a second stack. `**` also matches
 /// `bootstrap`, so that block is taken to complete `bootstrap`'s backend and declares no new stack.
 #[test]
-fn backend_config_glob_declares_stacks_unless_it_matches_an_existing_backend() {
+fn stack_glob_with_backend_config_adds_stacks_only_if_no_matched_directory_has_a_backend() {
     for (glob, stack_count) in [("stacks/*", 2), ("**", 1)] {
         let block = format!("stack \"{glob}\" {{ backend_config = {{ bucket = \"b\" }} }}\n");
         let text = format!("{BOOTSTRAP}#- stacks/a/main.tf\n{VPC}#- gantrycd.hcl\n{block}");

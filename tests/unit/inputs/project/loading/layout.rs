@@ -77,6 +77,7 @@ fn called_module_is_also_a_stack_only_with_evidence_that_it_is_applied() {
         "#};
         stacks(&format!("{caller}#- m/main.tf\nRESOURCE\n{module}\n")).len() == 2
     };
+    // A backend, state, or a provider block together with a lock file is evidence.
     assert!(is_stack("BACKEND"));
     assert!(is_stack(indoc! {"
         terraform {
@@ -84,6 +85,7 @@ fn called_module_is_also_a_stack_only_with_evidence_that_it_is_applied() {
         }"}));
     assert!(is_stack("#- m/terraform.tfstate\naws_vpc.v id=x"));
     assert!(is_stack("PROVIDER\n#- m/.terraform.lock.hcl"));
+    // A provider block, a lock file or a glob in the settings isn't enough on its own.
     assert!(!is_stack("PROVIDER"));
     assert!(!is_stack("#- m/.terraform.lock.hcl"));
     assert!(!is_stack("#- gantrycd.hcl\nstack \"*\" {}"));
@@ -120,6 +122,7 @@ fn uncalled_module_is_not_a_stack_by_default_if_other_stacks_have_backends() {
         "})
     };
     assert_eq!(stacks_with(""), ["a key=own"]);
+    // Any of these makes `m` a stack after all.
     for evidence in [
         "PROVIDER",
         "#- m/.terraform.lock.hcl",
@@ -131,6 +134,7 @@ fn uncalled_module_is_not_a_stack_by_default_if_other_stacks_have_backends() {
     ] {
         assert_eq!(stacks_with(evidence), ["a key=own", "m"], "{evidence}");
     }
+    // So does cached state, and the stack's `terraform.tfvars` is then read.
     let cached = formatdoc! {r#"
         VARIABLE
         #- m/terraform.tfvars
@@ -161,8 +165,9 @@ fn excluded_folders_are_not_read() {
     );
 }
 
-/// The file's `key` overrides the block's, and a `.s3` suffix is dropped from the name. Files in a
-/// subdirectory, next to a `local` backend or without any backend are ignored.
+/// A backend file's `key` overrides the backend block's, and is unknown if the file is encrypted. A
+/// `.s3` suffix is dropped from the stack's name. Backend files are ignored in a subdirectory, next
+/// to a `local` backend, or without any backend.
 #[test]
 fn each_backend_file_beside_a_remote_backend_is_a_stack() {
     let text = indoc! {r#"
@@ -208,7 +213,7 @@ fn each_backend_file_beside_a_remote_backend_is_a_stack() {
 /// There is cached state for both `a` and `a@dev`. If their lineages are equal, it is the same
 /// state.
 #[test]
-fn directory_with_backend_files_is_an_extra_stack_only_if_it_has_separate_state() {
+fn directory_is_a_stack_besides_its_tfbackend_stacks_only_if_it_has_separate_state() {
     let with_lineage = |lineage| {
         let states = cached_state("a@dev", "dev") + &cached_state("a", lineage);
         stacks(&formatdoc! {"
@@ -221,10 +226,11 @@ fn directory_with_backend_files_is_an_extra_stack_only_if_it_has_separate_state(
     assert_eq!(with_lineage("dev"), ["a@dev key=own"]);
 }
 
-/// In `eu`, each match of `env/*/backend.hcl` is a stack, and `dev` lacks its variable file, so `v`
-/// is unknown. In `us`, the exact block lists no wildcard, which leaves a single stack.
+/// `live/eu/api` uses the glob block, so each match of `env/*/backend.hcl` is a stack. `dev` lacks
+/// its variable file, so its `v` is unknown. `live/us/api` has its own block, whose `backend_files`
+/// has no wildcard, so it remains a single stack.
 #[test]
-fn exact_stack_block_overrides_the_backend_files_of_a_glob_block() {
+fn backend_files_setting_for_one_stack_overrides_the_setting_for_a_glob() {
     let text = indoc! {r#"
         #- gantrycd.hcl
         stack "live/us/api" {
@@ -304,10 +310,11 @@ fn var_files_override_auto_tfvars_but_not_the_variables_setting() {
     }
 }
 
-/// A `^^^ code: text` line expects a finding on the line above, with `text` in its message. The
-/// block `nothing/*` is reported because it matches no stack.
+/// A `^^^ code: text` line expects a finding on the line above, with `text` in its message.
+/// `workspace-file` is the code for mistakes in `gantrycd.hcl`. The block `nothing/*` is reported
+/// because it matches no stack.
 #[test]
-fn mistakes_are_underlined_in_var_files_and_in_the_settings() {
+fn mistakes_are_underlined_in_var_files_and_in_the_stack_blocks_of_gantrycd_hcl() {
     check(indoc! {r#"
         #- gantrycd.hcl
         stack "a*" {
@@ -331,10 +338,11 @@ fn mistakes_are_underlined_in_var_files_and_in_the_settings() {
     "#});
 }
 
-/// Each environment may be applied with its own `-var-file`, unless `var_files = []` rules that
-/// out.
+/// The backend files define the stacks `a@dev` and `a@prod`, whose VPCs take their identity from
+/// the default of `var.v`. Each may be applied with its own `-var-file`, so they are only
+/// duplicates once `var_files = []` rules that out.
 #[test]
-fn variable_default_alone_does_not_prove_a_duplicate_between_backend_files() {
+fn environments_sharing_a_variable_default_are_not_duplicates_if_var_files_may_override_it() {
     let duplicates = |settings: &str| {
         let text = indoc! {r#"
             #- a/main.tf
@@ -445,7 +453,8 @@ fn unsaved_edits_and_new_backend_files_update_the_stacks() {
 }
 
 /// Both state files contain the same object, which is only a duplicate if they are separate states.
-/// Stack `a` uses the key `own`, and the cases edit `b`'s backend file.
+/// `BACKEND` gives both stacks the key `own`. Each case is the new content of `b`'s backend file,
+/// and the number of duplicates.
 #[test]
 fn stacks_share_state_only_while_their_backend_keys_are_equal() {
     let state = gantrycd_support::fixture::state_json("one lineage", "aws_vpc.v id=x\n");

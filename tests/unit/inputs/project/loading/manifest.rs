@@ -9,9 +9,9 @@ use gantrycd_plan::IdentityAfter;
 use gantrycd_support::fixture::Fixture;
 use indoc::formatdoc;
 
-/// Each `#- path` line starts a file. The installed module adds a realm tag, which is part of an
-/// identity, to a queue that has none in the state. The queue's identity is therefore predicted to
-/// change exactly when the module is used.
+/// The call requests version 2.0.0 of a module that adds a realm tag to an existing queue. A realm
+/// is part of an identity, so a predicted change to the queue's identity shows that the installed
+/// module was used. In the fixture, `#- path` starts a file.
 #[test]
 fn installed_module_is_used_only_while_the_manifest_has_the_requested_version() {
     let manifest = |version| {
@@ -49,7 +49,8 @@ fn installed_module_is_used_only_while_the_manifest_has_the_requested_version() 
     }
 }
 
-/// `None` means that the constraint or the version can't be parsed, which includes pre-releases.
+/// Each case is a constraint, a version, and whether the version satisfies it. `None` means that
+/// one of them can't be parsed, which includes pre-releases.
 #[test]
 fn version_constraints_accept_only_matching_versions() {
     for (constraint, version, expected) in [

@@ -34,7 +34,7 @@ fn cached_state(name: &str, lineage: &str, serial: u32) -> String {
 /// A state that doesn't record a stack name is named after its file. `billing/other.json` and
 /// `shared/deep/net.tfstate` match no glob, so they aren't loaded.
 #[test]
-fn external_states_are_prefixed_with_their_block_name() {
+fn stack_from_external_state_is_prefixed_with_the_label_of_its_external_block() {
     let invoices = cached_state("live/invoices", "l", 1);
     let text = formatdoc! {r#"
         #- here/gantrycd.hcl

@@ -1,9 +1,9 @@
 //! Tests for deciding whether two stacks use the same state. The answer is `Same`, `Different`, or
 //! `MayBeSame` with a reason. Both stacks manage the same bucket, which is only reported as a
-//! duplicate if their states are known to be different.
+//! duplicate if their states are `Different`.
 //!
 //! In a fixture, `#- path` starts a file. The stack `a@prod` is directory `a` with the Terraform
-//! workspace or backend file `prod`.
+//! workspace or backend file `prod`. A *lineage* is the ID that all versions of one state share.
 
 use gantrycd_inputs::project::SameState;
 use gantrycd_inputs::project::SameState::{Different, MayBeSame, Same};
@@ -64,6 +64,7 @@ fn same_backend_address_and_lineage_mean_the_same_state() {
         let state_of_b = state("b/terraform.tfstate", lineage, BUCKET);
         check(&[&a, &b, &state_of_a, &state_of_b], ["b", "a"], expected);
     }
+    // With the key `b` instead of `k`, the addresses differ.
     let other_key = b.replace("\"k\"", "\"b\"");
     check(&[&a, &other_key, &state_of_a], ["b", "a"], Different);
 }
@@ -75,13 +76,16 @@ fn identical_partial_backends_do_not_imply_the_same_state() {
     let gcs = r#"backend "gcs" { bucket = "states" }"#;
     let (a, b) = (stack("a", gcs), stack("b", gcs));
     check(&[&a, &b], ["b", "a"], Different);
+    // The result is the same as if `b` used another bucket.
     check(&[&a, &b.replace("states", "other")], ["b", "a"], Different);
     let (a, b) = (stack("a", PARTIAL_BACKEND), stack("b", PARTIAL_BACKEND));
     check(&[&a, &b], ["b", "a"], Different);
 }
 
+/// `copy.tfstate` has no configuration next to it, so it is a stack of its own, named `copy`. It
+/// may just be a download of `a`'s remote state.
 #[test]
-fn lone_state_file_may_belong_to_a_stack_that_has_no_state() {
+fn state_file_without_configuration_is_not_a_duplicate_of_a_stack_whose_state_is_missing() {
     let (a, download) = (
         stack("a", PARTIAL_BACKEND),
         state("copy.tfstate", "l", BUCKET),
@@ -108,7 +112,7 @@ fn empty_default_workspace_is_not_a_duplicate_of_a_named_workspace() {
 }
 
 #[test]
-fn stack_from_a_backend_file_may_share_the_state_found_in_its_directory() {
+fn stack_defined_by_a_tfbackend_file_is_not_a_duplicate_of_the_state_in_its_directory() {
     let a = stack("a", PARTIAL_BACKEND);
     let prod = "#- a/prod.tfbackend\nkey = \"p\"\n";
     let own_state = state("a/terraform.tfstate", "l", BUCKET);
@@ -129,8 +133,8 @@ fn called_module_with_a_backend_but_no_state_is_not_a_duplicate_of_its_caller() 
         stack("a", r#"backend "s3" { key = "a" }"#),
         stack("caller", PARTIAL_BACKEND),
     );
-    // Drop the caller's own bucket. `call` is appended to its `main.tf` instead, so that it only
-    // manages the bucket in the module.
+    // Cut `caller/main.tf` off before its own bucket resource. `call` is appended instead, so that
+    // the caller only manages the bucket in the module.
     let caller = caller.split("resource").next().unwrap();
     let call = "module \"a\" { source = \"../a\" }\n";
     check(
