@@ -1,4 +1,5 @@
-//! Lets the recorders and trials install the public `terraform-aws-modules` without network access.
+//! Lets the xtask commands that run real Terraform or OpenTofu install the public
+//! `terraform-aws-modules` without network access.
 //!
 //! `GANTRYCD_MODULE_CLONES` names a directory of Git clones of those modules, and Git's `insteadOf`
 //! setting redirects each download there.

@@ -1,14 +1,21 @@
 //! Tests for the settings that `gantrycd-ls init` proposes. It guesses which files each directory
-//! passes to Terraform with `-backend-config` and `-var-file`. In a proposed path, `*` stands for
-//! the name of an environment.
+//! passes to Terraform with `-backend-config` (`backend_files`) and `-var-file` (`var_files`).
 //!
-//! In a test's files, `net/ backend(bucket) variables(size)` is a root module whose `s3` backend
-//! sets `bucket` and which declares the variable `size`. `net/dev.hcl sets(key)` is a file that
-//! sets `key`, and `#- PATH` starts a file that is given in full.
+//! Each test calls [`check`] with a repository's files, written in this shorthand:
 //!
-//! [`check`] expects the proposed `stack` blocks for `gantrycd.hcl`, followed by any questions for
-//! the user. A block is written as `LABEL { ARGUMENTS }`, without quotes. The label `net@dev`
-//! selects one environment of `net`. An `s3` backend is complete once it has `bucket` and `key`.
+//! - `net/ backend(bucket) variables(size)` is a root module whose `s3` backend sets `bucket`, and
+//!   which declares the variable `size`. The backend is complete once it has `bucket` and `key`.
+//! - `net/dev.tfvars sets(size)` is a file that assigns a value to `size`.
+//! - `#- PATH` starts a file that is given in full.
+//!
+//! The second argument lists what `init` should propose:
+//!
+//! - `net { ARGUMENTS }` is the block `stack "net" { ARGUMENTS }` for `gantrycd.hcl`, on one line
+//!   and without quotes. The label `net@dev` selects the environment `dev` of `net`.
+//! - `question for net: …` is the first sentence of a question that `init` asks the user.
+//!
+//! In a proposed path, `*` stands for the name of an environment, such as `dev`. In a label, it is
+//! a glob that matches directories.
 
 mod backend_config;
 mod workspaces;
@@ -100,7 +107,7 @@ const NO_FILE: &str =
     "The backend is missing `bucket` and `key`, and no matching backend file was found";
 
 #[test]
-fn backend_files_are_recognized_by_their_content() {
+fn init_recognizes_backend_config_files_by_their_content() {
     // The extension doesn't matter, as long as the file sets only backend arguments.
     check(
         indoc! {"
@@ -142,7 +149,7 @@ fn backend_files_are_recognized_by_their_content() {
 }
 
 #[test]
-fn ambiguous_file_is_proposed_as_a_backend_file_only_if_named_backend() {
+fn init_takes_a_file_of_unclear_purpose_for_backend_config_only_if_its_name_says_backend() {
     // `bucket` is both a variable and a missing backend argument, so the file could be either kind.
     let question =
         "question for net: The backend is missing `bucket`, and no matching backend file was found";
@@ -175,9 +182,9 @@ fn ambiguous_file_is_proposed_as_a_backend_file_only_if_named_backend() {
 }
 
 #[test]
-fn shared_files_in_parent_directories_are_proposed() {
-    // Each module takes the files from its ancestors' `config` folders, but `c` has none of its
-    // own.
+fn init_proposes_backend_and_variable_files_from_parent_directories() {
+    // Each module takes the files from the `config` folders of its parent directories. There is no
+    // `c/config`, so nothing supplies the bucket of `c/eu/net`.
     check(
         indoc! {"
             a/eu/net/ backend(key) variables(bucket, team, project)
@@ -214,7 +221,7 @@ fn shared_files_in_parent_directories_are_proposed() {
 }
 
 #[test]
-fn shared_backend_file_with_a_state_key_is_never_proposed_for_two_directories() {
+fn init_never_proposes_a_backend_file_that_would_make_two_directories_share_a_state_key() {
     // With the same `key`, `net` and `web` would share one state.
     check(
         indoc! {"
@@ -246,8 +253,9 @@ fn shared_backend_file_with_a_state_key_is_never_proposed_for_two_directories() 
 }
 
 #[test]
-fn stack_in_a_prod_directory_is_given_the_prod_files() {
-    // No file is named after `test`.
+fn init_proposes_prod_hcl_and_prod_tfvars_for_a_stack_under_a_prod_directory() {
+    // `dev/net` and `prod/net` get the files that are named after their parent directory. No file
+    // is named after `test`, so `init` has to ask.
     check(
         indoc! {"
             dev/net/ backend(key) variables(size)
@@ -269,7 +277,7 @@ fn stack_in_a_prod_directory_is_given_the_prod_files() {
 }
 
 #[test]
-fn shared_files_meant_for_another_stack_are_not_proposed() {
+fn init_does_not_propose_backend_or_variable_files_meant_for_another_stack() {
     // Each variable file is named after one of the modules.
     check(
         indoc! {"
@@ -303,7 +311,7 @@ fn shared_files_meant_for_another_stack_are_not_proposed() {
 }
 
 #[test]
-fn backend_files_of_a_sibling_stack_are_reused_only_if_there_are_several() {
+fn init_reuses_the_backend_files_of_a_sibling_stack_only_if_it_has_several() {
     let stacks = indoc! {"
         account/ backend(key)
         web/ backend(key)
@@ -332,7 +340,7 @@ fn backend_files_of_a_sibling_stack_are_reused_only_if_there_are_several() {
 }
 
 #[test]
-fn init_asks_the_user_when_the_role_of_a_file_is_unclear() {
+fn init_asks_the_user_if_it_cannot_match_backend_or_variable_files_to_environments() {
     // The paths differ in two places, so no single environment name explains them.
     check(
         indoc! {"
@@ -368,7 +376,7 @@ fn init_asks_the_user_when_the_role_of_a_file_is_unclear() {
 }
 
 #[test]
-fn directories_with_the_same_settings_share_one_glob_label() {
+fn init_writes_one_stack_block_with_a_glob_for_directories_with_the_same_settings() {
     let with_files = |names: &[&str]| {
         String::from_iter(names.iter().map(|it| {
             formatdoc! {"
@@ -379,7 +387,8 @@ fn directories_with_the_same_settings_share_one_glob_label() {
         }))
     };
     let files = with_files(&["live/a", "live/b", "live/c"]);
-    // The glob may also match a directory without a backend, or one that has no backend files yet.
+    // The label `live/*` is used even though it also matches `live/old`, which has no backend, or
+    // `live/new`, which has no backend files yet.
     let unused = "#- live/old/main.tf\nresource \"aws_vpc\" \"v\" {}\n";
     check(
         &format!("{files}{unused}"),
@@ -392,7 +401,7 @@ fn directories_with_the_same_settings_share_one_glob_label() {
             &format!("question for live/new: {NO_FILE}"),
         ],
     );
-    // It must not match a module whose backend is already complete.
+    // The label must not match a module whose backend is already complete.
     check(
         &format!("{files}live/complete/ backend(bucket, key)"),
         &["live/{a,b,c} { backend_files = [*.conf] }"],
@@ -415,7 +424,7 @@ fn directories_with_the_same_settings_share_one_glob_label() {
 }
 
 #[test]
-fn existing_settings_and_comments_are_preserved() {
+fn init_preserves_existing_settings_and_comments_in_gantrycd_hcl() {
     let files = indoc! {"
         live/a/ backend()
         live/a/x.hcl sets(bucket, key)
@@ -457,7 +466,7 @@ fn existing_settings_and_comments_are_preserved() {
         &format!("{files}stack \"live/a\" {{ backend_files = [] }}\n"),
         &[&format!("question for live/a: {NO_FILE}")],
     );
-    // No block is added if it would override a glob for one environment.
+    // No block is added if it would override the existing block for the `prod` environments.
     check(
         &format!("{files}stack \"live/*@prod\" {{ tool = \"tofu\" }}\n"),
         &[
@@ -468,7 +477,7 @@ fn existing_settings_and_comments_are_preserved() {
 }
 
 #[test]
-fn stack_settings_are_derived_from_atlantis_projects() {
+fn init_derives_stack_settings_from_atlantis_projects() {
     // `net` and `api` name their files in custom workflows. For `web`, Atlantis passes
     // `env/WORKSPACE.tfvars` by default.
     check(
@@ -523,6 +532,7 @@ fn stack_settings_are_derived_from_atlantis_projects() {
         "},
         &["api { tool = tofu var_files = [large.tfvars] }"],
     );
+    // Invalid YAML is reported to the user.
     check(
         indoc! {"
             net/ backend(bucket, key)
@@ -537,7 +547,8 @@ fn stack_settings_are_derived_from_atlantis_projects() {
 }
 
 #[test]
-fn workflow_matrix_pairs_backend_and_variable_files_with_different_names() {
+fn init_uses_a_github_workflow_matrix_to_pair_backend_files_with_variable_files() {
+    // Only the matrix shows that `dev` uses `small.tfvars` and `prod` uses `large.tfvars`.
     check(
         indoc! {"
             net/ backend() variables(size)
@@ -567,7 +578,7 @@ fn workflow_matrix_pairs_backend_and_variable_files_with_different_names() {
 }
 
 #[test]
-fn variable_files_are_proposed_for_a_stack_with_a_complete_backend() {
+fn init_proposes_variable_files_for_a_single_state_stack_only_if_the_choice_is_clear() {
     // The file supplies a variable to `live/review`, and a backend argument to `live/account`.
     check(
         indoc! {"
@@ -613,7 +624,7 @@ fn variable_files_are_proposed_for_a_stack_with_a_complete_backend() {
             net/common.tfvars sets(size)"},
         &[&format!("{unclear} common.tfvars")],
     );
-    // These look like alternatives.
+    // `small` and `large` look like alternatives, so `init` asks which one is used.
     check(
         indoc! {"
             net/ backend(bucket, key) variables(size)
@@ -635,7 +646,7 @@ fn variable_files_are_proposed_for_a_stack_with_a_complete_backend() {
 }
 
 #[test]
-fn new_keys_are_added_to_an_existing_block_that_only_sets_scopes() {
+fn init_adds_backend_files_to_an_existing_stack_block_and_keeps_its_scopes_setting() {
     let settings = indoc! {r#"
         #- gantrycd.hcl
         stack "net" { scopes = { aws = "x" } }
@@ -654,7 +665,8 @@ fn new_keys_are_added_to_an_existing_block_that_only_sets_scopes() {
 }
 
 #[test]
-fn unrelated_file_does_not_prevent_an_unambiguous_proposal() {
+fn init_ignores_lock_files_and_unrelated_tfvars_when_proposing_files_for_a_stack() {
+    // The lock file and the TFLint settings also match `*.hcl`, but don't prevent the proposal.
     check(
         indoc! {"
             net/ backend()
@@ -681,7 +693,8 @@ fn unrelated_file_does_not_prevent_an_unambiguous_proposal() {
              [env/*/terraform.tfvars] }",
         ],
     );
-    // No file next to the backend files has this name, so the stacks might use this one too.
+    // No environment has a `large.tfvars` of its own, so `live/net` might use this one, and `init`
+    // has to ask.
     check(
         &formatdoc! {"
             {files}
@@ -695,7 +708,7 @@ fn unrelated_file_does_not_prevent_an_unambiguous_proposal() {
 }
 
 #[test]
-fn environments_of_an_incomplete_backend_are_guessed_from_variable_files() {
+fn init_guesses_environments_from_tfvars_names_if_the_backend_has_no_state_key() {
     let no_key = "The backend is missing `key`, and no matching backend file was found";
     check(
         indoc! {"
@@ -740,13 +753,15 @@ fn environments_of_an_incomplete_backend_are_guessed_from_variable_files() {
 }
 
 #[test]
-fn environments_are_taken_from_a_tfvars_folder_named_after_the_stack() {
+fn init_takes_environments_from_a_tfvars_folder_named_after_the_stack() {
     let files = indoc! {"
         values/net/dev.tfvars sets(size, debug)
         values/net/prod.tfvars sets(size, debug)
         values/net/lab.tfvars sets(size, debug)
         values/watch/dev.tfvars sets(debug)
         values/watch/prod.tfvars sets(debug)"};
+    // The environments come from `values/net`, not `values/watch`. `common.tfvars` is shared by all
+    // of them.
     check(
         &formatdoc! {"
             parts/net/ backend() variables(size, debug)
@@ -759,6 +774,7 @@ fn environments_are_taken_from_a_tfvars_folder_named_after_the_stack() {
             "question for parts/net: The environments were guessed from variable files alone",
         ],
     );
+    // A `.tfbackend` file already defines the environment, so only variable files are proposed.
     check(
         &formatdoc! {"
             parts/net/ backend() variables(size, debug)

@@ -9,7 +9,7 @@ use gantrycd_support::fixture::Fixture;
 use indoc::indoc;
 
 #[test]
-fn tags_are_completed_in_a_shared_file_once_a_stack_symlinks_to_it() {
+fn tag_keys_are_completed_in_a_shared_tf_file_only_once_a_stack_symlinks_to_it() {
     let fixture = Fixture::new(indoc! {r#"
         #- a/main.tf
         resource "aws_vpc" "v" {

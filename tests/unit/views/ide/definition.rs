@@ -106,13 +106,15 @@ fn definition_in(text: &str) -> Option<(String, Vec<String>)> {
     ))
 }
 
+/// The owner of the role that `data.aws_iam_role.deploy` reads.
 const ROLE: &str = r#"account/main.tf:1 resource "aws_iam_role" "deploy""#;
 
 #[test]
-fn the_header_of_a_data_block_leads_to_the_owner() {
+fn data_source_header_leads_to_the_resource_that_manages_its_object() {
     let header = r#"data "aws_iam_role" "deploy""#;
     let expected = Some((header.to_owned(), vec![ROLE.to_owned()]));
     assert_eq!(definition_at(header), expected);
+    // Replaces the block's first line with a copy that contains the cursor.
     let in_header =
         |marked: &str| definition_in(&WORKSPACE.replacen(&format!("{header} {{"), marked, 1));
     assert_eq!(in_header(r#"data "$0aws_iam_role" "deploy" {"#), expected);
@@ -122,7 +124,7 @@ fn the_header_of_a_data_block_leads_to_the_owner() {
 }
 
 #[test]
-fn an_argument_that_names_the_object_leads_to_the_owner() {
+fn data_source_argument_that_names_the_object_leads_to_the_managing_resource() {
     let assert_leads_to_role = |text: &str, highlighted: &str| {
         let found = definition_at(text).unwrap_or_else(|| panic!("{text}"));
         assert_eq!(
@@ -145,8 +147,8 @@ fn an_argument_that_names_the_object_leads_to_the_owner() {
     ] {
         assert_eq!(definition_at(other), None, "{other}");
     }
-    // The topic's ID tag is `the-alerts`, so only the argument with that value names it, and
-    // neither `name` nor `arn` does.
+    // In `data.aws_sns_topic.alerts`, only `topic` names the object, because an ID tag overrides
+    // the topic's ID with `the-alerts`. `name` and `arn` don't match that ID.
     let topic = vec![r#"account/main.tf:4 resource "aws_sns_topic" "alerts""#.to_owned()];
     assert_eq!(
         definition_at("topic = var.topic"),
@@ -158,19 +160,20 @@ fn an_argument_that_names_the_object_leads_to_the_owner() {
 }
 
 #[test]
-fn owner_in_an_installed_module_leads_to_the_module_call() {
+fn data_source_leads_to_the_module_call_if_a_downloaded_module_manages_its_object() {
     let (_, targets) = definition_at(r#"data "aws_s3_bucket""#).unwrap();
     assert_eq!(targets, [r#"account/main.tf:7 module "far""#]);
 }
 
 #[test]
-fn owner_without_configuration_leads_to_its_state_file() {
+fn data_source_leads_to_the_state_file_if_the_managing_stack_has_no_code() {
     let (_, targets) = definition_at(r#"data "aws_sqs_queue""#).unwrap();
     assert_eq!(targets, ["gone/only.tfstate"]);
 }
 
 #[test]
-fn there_is_no_definition_unless_another_stack_is_known_to_own_the_object() {
+fn data_source_has_no_definition_unless_another_stack_manages_its_object() {
+    // Each case is the code at the cursor, and the reason why it has no definition.
     for (text, reason) in [
         (r#"data "aws_sns_topic" "no_realm""#, "another realm"),
         (r#"data "aws_iam_role" "own""#, "the same stack"),
@@ -182,6 +185,7 @@ fn there_is_no_definition_unless_another_stack_is_known_to_own_the_object() {
         (r#"data "aws_iam_role" "ignored""#, "the reader opted out"),
         (r#"data "aws_iam_role" "new""#, "not applied yet"),
         (r#"resource "aws_iam_role" "own""#, "not a data source"),
+        // The `name` argument of `resource "aws_iam_role" "deploy"`.
         ("name = \"deploy\"\n}\n", "not a data source"),
         (r#"variable "topic""#, "not a data source"),
     ] {
@@ -218,8 +222,8 @@ fn definition_works_in_json_files_and_with_windows_line_endings() {
 }
 
 #[test]
-fn object_with_several_owners_leads_to_all_of_them() {
-    // Insert a second stack that manages the same role.
+fn data_source_leads_to_every_resource_that_manages_its_object() {
+    // Insert a stack `other`, which manages the same role, before the state file in `gone`.
     let text = WORKSPACE.replace(
         "#- gone/",
         indoc! {r#"
@@ -238,7 +242,7 @@ fn object_with_several_owners_leads_to_all_of_them() {
 }
 
 #[test]
-fn data_source_in_a_shared_module_leads_to_the_owner_for_each_stack() {
+fn data_source_in_a_shared_module_leads_to_the_resources_that_all_its_callers_read() {
     // In `TWO_STACKS`, stacks `a` and `b` both call the module in `m`.
     let (_, targets) = definition_in(&formatdoc! {r#"
         {TWO_STACKS}
@@ -264,13 +268,14 @@ fn data_source_in_a_shared_module_leads_to_the_owner_for_each_stack() {
 }
 
 #[test]
-fn name_matches_an_id_only_in_whole_segments() {
+fn object_name_matches_an_arn_only_in_whole_path_segments() {
     let identity = |id: &str| Identity {
         id: id.into(),
         realm: None,
         origin: IdOrigin::Discovered,
     };
     let role = identity("arn:aws:iam::111122223333:role/ci/deploy");
+    // Each case is an argument's value, and whether it names this role.
     for (text, expected) in [
         ("arn:aws:iam::111122223333:role/ci/deploy", true),
         ("deploy", true),
@@ -287,6 +292,7 @@ fn name_matches_an_id_only_in_whole_segments() {
     }
     assert!(identity_has_name(&identity("arn:aws:s3:::b"), "b"));
     assert!(!identity_has_name(&identity("arn:aws:s3:::a-b"), "b"));
+    // An ID that isn't an ARN must match as a whole.
     assert!(identity_has_name(&identity("mine"), "mine"));
     assert!(!identity_has_name(&identity("mine"), "min"));
 }

@@ -86,9 +86,12 @@ fn variable_hover_shows_its_value_on_github_and_where_it_is_used() {
 }
 
 #[test]
-fn definitions_and_references_follow_the_environment_of_the_job() {
-    // A target is `EXTENSION:LINE TEXT`, where `hcl` is the settings file and `yml` the workflow.
+fn github_variable_in_a_workflow_resolves_to_its_declaration_in_the_jobs_environment() {
+    // Each case is the cursor, the expected definitions and the expected references. A location is
+    // written as `EXTENSION:LINE TEXT`, so `hcl:2 REALM` is the word `REALM` on line 2 of
+    // `settings.hcl`, and `yml` stands for `deploy.yml`.
     for (cursor, definitions, references) in [
+        // Job `deploy` runs in `live`, so it uses that environment's `REALM`.
         ("vars.Re$0alm", "hcl:2 REALM", "yml:7 Realm,yml:13 REALM"),
         // Job `any` may run in either environment.
         (
@@ -96,7 +99,9 @@ fn definitions_and_references_follow_the_environment_of_the_job() {
             "hcl:2 REALM,hcl:3 realm",
             "yml:7 Realm,yml:13 REALM",
         ),
+        // Only job `any` can use the `realm` that `test é` declares.
         ("\"re$0alm", "hcl:3 realm", "yml:13 REALM"),
+        // A repository variable, and the environment of job `deploy`.
         ("vars.RE$0GION", "hcl:5 REGION", "yml:4 REGION"),
         ("Li$0ve", "hcl:2 live", "yml:3 Live"),
         // A string isn't a reference.
@@ -104,6 +109,7 @@ fn definitions_and_references_follow_the_environment_of_the_job() {
     ] {
         let fixture = Fixture::windows(&with_cursor(cursor));
         let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
+        // Shortens each `PATH:LINE TEXT` by dropping the path up to its extension.
         let describe = |targets: Vec<_>| {
             let lines = describe_targets(&snapshot, &targets);
             Vec::from_iter(lines.iter().filter_map(|line| line.rsplit('.').next())).join(",")
@@ -120,8 +126,10 @@ fn definitions_and_references_follow_the_environment_of_the_job() {
 
 #[test]
 fn variable_and_environment_names_are_completed() {
+    // Each case is the cursor, and the names that are offered there.
     for (cursor, expected) in [
-        // A job sees the repository's variables, and those of the environments it may run in.
+        // A job sees the repository's variables, and those of the environments it may run in:
+        // `live` for job `deploy`, and all of them for job `any`.
         ("vars.Re$0alm", "MANUAL,REALM,REGION"),
         ("vars.$0NEW", "DEBUG,MANUAL,REALM,REGION"),
         // Plain shell code and an input don't refer to GitHub variables.
@@ -129,7 +137,8 @@ fn variable_and_environment_names_are_completed() {
         ("inputs.vars.$0", ""),
         // `preview` exists only on GitHub.
         ("Li$0ve", "live,test é,preview"),
-        // The settings file offers names from elsewhere, such as GitHub or the workflow.
+        // In the settings file, the names of variables and environments are completed from
+        // elsewhere, such as GitHub or the workflow.
         ("\"DE$0BUG", "MANUAL,NEW,REALM,REGION"),
         ("\"te$0st", "preview"),
     ] {

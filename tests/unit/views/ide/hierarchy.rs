@@ -60,7 +60,7 @@ fn describe(
 }
 
 #[test]
-fn block_header_in_a_shared_module_resolves_to_every_calling_stack() {
+fn call_hierarchy_in_a_shared_module_starts_at_every_stack_that_uses_the_module() {
     // In `TWO_STACKS`, stacks `a` and `b` both call the module in `m`.
     let text = formatdoc! {r#"
         {TWO_STACKS}#- m/main.tf
@@ -83,7 +83,7 @@ fn block_header_in_a_shared_module_resolves_to_every_calling_stack() {
 }
 
 #[test]
-fn incoming_calls_list_the_reading_stacks_grouped_by_file() {
+fn incoming_calls_of_a_stack_are_the_stacks_that_read_its_objects() {
     let fixture = Fixture::new(WORKSPACE);
     let snapshot = fixture.snapshot();
     let readers = |name| {
@@ -105,7 +105,7 @@ fn incoming_calls_list_the_reading_stacks_grouped_by_file() {
 }
 
 #[test]
-fn outgoing_calls_list_the_stacks_that_are_read_from() {
+fn outgoing_calls_of_a_stack_are_the_stacks_whose_objects_it_reads() {
     let fixture = Fixture::new(WORKSPACE);
     let snapshot = fixture.snapshot();
     let web = snapshot.stack_id("web").unwrap();

@@ -12,6 +12,7 @@ use gantrycd_views::ide::hints;
 use gantrycd_views::internals::{MAX_CHARACTERS, elide_middle};
 use indoc::indoc;
 
+/// A stack with one block for each kind of hint. The first test explains them in order.
 const WORKSPACE: &str = indoc! {r#"
     #- a/main.tf
     resource "aws_iam_role" "r" {}
@@ -68,14 +69,15 @@ fn hints_in(span: impl Fn(&str) -> Span) -> Vec<String> {
 
 #[test]
 fn each_block_shows_its_abbreviated_identity_with_details_in_the_tooltip() {
-    // Each string is the start of a formatted hint.
+    // Each string is the start of `LINE: LABEL | TOOLTIP`. The label shows the identity in the
+    // state, and the tooltip adds how the next apply changes it.
     let expected = [
-        // The role's realm tag is only in the state, so the next apply removes it.
+        // The role's realm tag is in the state but not in the code, so the next apply removes it.
         "1: iam:…:role/r in realm live | arn:aws:iam::111122223333:role/r in realm live\n\
          After the next apply: arn:aws:iam::111122223333:role/r",
         // Instances with different identities are counted.
         "2: 2 identities | arn:aws:s3:::x\narn:aws:s3:::y",
-        // Both queues have the ID tag `mine`, but again only in the state.
+        // Both queues have the ID tag `mine` in the state. The next apply removes it too.
         "5: mine | mine\nAfter the next apply: no identity: it has no ARN in the state",
         "8: reads iam:…:role/x | reads arn:aws:iam::111122223333:role/x",
         // These two topics gain a realm and an opt-out in the next apply.

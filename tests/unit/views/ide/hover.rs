@@ -49,7 +49,8 @@ const WORKSPACE: &str = indoc! {r#"
     locals {}
 "#};
 
-/// Returns the hover at the first `at` in [`WORKSPACE`], or an empty string if there is none.
+/// Returns the hover with the cursor just before the first occurrence of `at` in [`WORKSPACE`], or
+/// an empty string if there is none.
 fn hover_at(at: &str) -> String {
     let text = WORKSPACE.replacen(at, &format!("$0{at}"), 1);
     assert_ne!(text, WORKSPACE, "{at} is not there");
@@ -57,7 +58,7 @@ fn hover_at(at: &str) -> String {
 }
 
 #[test]
-fn resource_hover_shows_its_identity_and_readers() {
+fn resource_hover_shows_its_identity_and_the_data_sources_that_read_it() {
     assert_eq!(
         hover_at("resource \"aws_acm"),
         "Identity `arn:aws:acm:eu-west-1:111122223333:certificate/1` in realm `live`, set in \
@@ -109,6 +110,7 @@ fn hover_explains_why_a_resource_has_no_identity() {
         aws_managed.starts_with("No identity  \nNot checked for duplicates, because the ARN "),
         "{aws_managed}"
     );
+    // Neither queue is in the state, and `new` has an ignore comment.
     assert_eq!(
         hover_at(r#"resource "aws_sqs_queue" "new""#),
         "No identity: an ignore comment opts this resource out."
@@ -121,6 +123,7 @@ fn hover_explains_why_a_resource_has_no_identity() {
 
 #[test]
 fn hover_explains_realm_tags_ignore_comments_and_default_tags() {
+    // On a resource's own realm tag, the hover shows that resource's identity.
     assert!(
         hover_at("\"gantrycd:resource-identity-realm\" = null")
             .starts_with("Identity `arn:aws:s3:::x`")
@@ -145,14 +148,19 @@ fn unsupported_providers_and_unrelated_code_have_no_hover() {
     assert_eq!(hover_at("toset"), "");
 }
 
-/// A workspace where stack `net` manages two load balancers, `web` and `other`, and stack `web` may
-/// read one. `LB` stands for the first one's ARN, and an empty string omits a file.
+/// A workspace where stack `net` manages the load balancers `aws_lb.web` and `aws_lb.other`, and a
+/// second stack, `web`, may read one. Their ARNs are written as `LB` and `LB-other`. A file is
+/// omitted if its field is empty.
 #[derive(Default)]
 struct LoadBalancers<'a> {
     /// The gantrycd tags of `aws_lb.web` in the state of `net`, such as `realm=live`.
     owner_tags: &'a str,
+    /// The content of `net/main.tf`. Without it, hovers name the load balancers but can't link to
+    /// them.
     net_code: &'a str,
+    /// The content of `web/main.tf`.
     web_code: &'a str,
+    /// The resource instances in the state of `web`.
     web_state: &'a str,
 }
 
@@ -192,7 +200,7 @@ const NET_CODE: &str = indoc! {r#"
     resource "aws_lb" "other" {}"#};
 
 #[test]
-fn data_source_hover_predicts_the_owner_after_the_next_apply() {
+fn data_source_hover_predicts_which_resource_it_reads_after_the_next_apply() {
     // The data source is new, so it isn't in any state yet.
     let data = "$0data \"aws_lb\" \"web\" {\n  arn = \"LB\"\n}";
     assert_eq!(
@@ -231,8 +239,10 @@ fn data_source_hover_predicts_the_owner_after_the_next_apply() {
 }
 
 #[test]
-fn hover_names_a_resource_with_the_same_id_in_another_realm() {
-    // Returns the data source's hover without its first line, which only shows the ARN.
+fn data_source_hover_mentions_a_resource_with_the_same_arn_in_another_realm() {
+    // Returns the data source's hover, given the tags of the load balancer and of the data source
+    // in their states. The first line, which only shows the ARN, is dropped, and the rest are
+    // joined with `; `.
     let owner_lines = |owner_tags: &str, reader_tags: &str| {
         let data = r#"$0data "aws_lb" "web" {}"#;
         let web_state = format!("data.aws_lb.web arn=LB {reader_tags}");
@@ -269,7 +279,7 @@ fn hover_names_a_resource_with_the_same_id_in_another_realm() {
 }
 
 #[test]
-fn resource_hover_shows_readers_that_the_next_apply_adds() {
+fn resource_hover_lists_data_sources_that_will_read_it_after_the_next_apply() {
     let data = indoc! {r#"
         data "aws_lb" "web" {
           arn = "LB"
@@ -286,7 +296,7 @@ fn resource_hover_shows_readers_that_the_next_apply_adds() {
 }
 
 #[test]
-fn instance_list_shows_changes_and_duplicates_under_the_affected_instance() {
+fn hover_on_a_resource_with_count_shows_removal_and_duplicates_per_instance() {
     // Both stacks have both buckets in their state, but `count = 1` drops the second from `a`.
     let state = "aws_s3_bucket.b[0] arn=arn:aws:s3:::x\naws_s3_bucket.b[1] arn=arn:aws:s3:::y\n";
     let block = indoc! {r#"

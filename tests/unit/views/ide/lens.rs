@@ -13,7 +13,8 @@ use gantrycd_views::ide::lens_spans;
 use gantrycd_views::report::RowRelation;
 use indoc::{formatdoc, indoc};
 
-/// Formats each lens in a file as `LINE: TITLE -> TARGETS`, with lines counted from 1.
+/// Formats each lens in a file as `LINE: TITLE -> TARGETS`, where the targets are the locations
+/// that clicking it opens. Any `→` is part of the title.
 fn lenses_of(text: &str, file: &str) -> Vec<String> {
     let fixture = Fixture::new(text);
     let (snapshot, path) = (fixture.snapshot(), fixture.path(file));
@@ -35,8 +36,8 @@ fn lenses_of(text: &str, file: &str) -> Vec<String> {
 
 const ROLE: &str = "arn:aws:iam::111122223333:role/r";
 
-/// Returns a fixture in which stack `own` manages [`ROLE`] and a queue, followed by `others`. Tests
-/// replace the empty `locals` block to add code on line 2.
+/// Returns a fixture in which stack `own` manages [`ROLE`] on line 1 and a queue on line 3,
+/// followed by the files in `others`. Tests replace the empty `locals` block to add code on line 2.
 fn workspace(others: &str) -> String {
     formatdoc! {r#"
         #- own/main.tf
@@ -66,7 +67,7 @@ fn duplicate(stack: &str) -> String {
 }
 
 #[test]
-fn resource_lens_names_one_reading_stack_or_counts_several() {
+fn read_by_lens_shows_the_name_of_a_single_stack_or_the_count_of_several() {
     assert_eq!(lenses_of(&workspace(""), "own/main.tf"), [""; 0]);
     let text = workspace(&reader("a"));
     assert_eq!(
@@ -84,7 +85,7 @@ fn resource_lens_names_one_reading_stack_or_counts_several() {
 }
 
 #[test]
-fn stack_with_two_data_sources_is_counted_once() {
+fn read_by_lens_counts_a_stack_once_even_if_two_of_its_data_sources_read_the_object() {
     // Add a second data source for the role to the code and state of `a`.
     let more = "data \"aws_iam_role\" \"s\" {}\n#- a/terraform.tfstate\n";
     let text = workspace(&reader("a")).replace("#- a/terraform.tfstate\n", more);
@@ -94,7 +95,7 @@ fn stack_with_two_data_sources_is_counted_once() {
 }
 
 #[test]
-fn duplicate_lens_names_one_other_stack_or_counts_several() {
+fn also_managed_by_lens_shows_the_name_of_a_single_stack_or_the_count_of_several() {
     let text = workspace(&duplicate("a"));
     let expected = ["1: also managed by a/only -> a/only.tfstate"];
     assert_eq!(lenses_of(&text, "own/main.tf"), expected);
@@ -110,11 +111,13 @@ fn duplicate_lens_names_one_other_stack_or_counts_several() {
 fn lens_says_if_the_next_apply_resolves_or_creates_a_duplicate() {
     let text = workspace(&duplicate("a"));
     let retagged = r#"{ tags = { "gantrycd:resource-identity" = "other" } }"#;
-    // Changing the role's ID to `other` separates it from the role in `a/only`.
+    // Replace the role's empty body with a tag that changes its ID to `other`. That separates it
+    // from the role in `a/only`.
     let resolved = text.replacen("{}", retagged, 1);
     let expected = ["1: until the next apply: also managed by a/only -> a/only.tfstate"];
     assert_eq!(lenses_of(&resolved, "own/main.tf"), expected);
-    // The same change creates a duplicate if `a/only` already uses that ID.
+    // If the role in `a/only` has the ID `other` instead of the ARN, the same tag creates a
+    // duplicate.
     let created = text.replace(&format!("mine arn={ROLE}"), "mine id=other");
     let created = created.replacen("{}", retagged, 1);
     let expected = ["1: after the next apply: also managed by a/only -> a/only.tfstate"];
@@ -140,8 +143,9 @@ fn lens_says_if_a_dependency_only_exists_after_the_next_apply() {
 }
 
 #[test]
-fn duplicate_within_one_stack_counts_resources_instead_of_stacks() {
-    // Add a second resource, `aws_iam_role.s`, for the same role.
+fn lens_for_a_duplicate_within_one_stack_counts_resources_instead_of_stacks() {
+    // Add a second resource for the same role, `aws_iam_role.s`, to the state and to line 2 of the
+    // code.
     let text = workspace("").replace(
         "aws_sqs_queue.q",
         &format!("aws_iam_role.s arn={ROLE}\naws_sqs_queue.q"),
@@ -189,7 +193,7 @@ fn lens_in_a_shared_module_counts_the_stacks_that_manage_the_same_object() {
 }
 
 #[test]
-fn data_source_lens_names_or_counts_the_owning_stacks() {
+fn data_source_lens_shows_which_stacks_manage_its_object() {
     let text = workspace(&reader("a"));
     let expected = ["1: owned by own → aws_iam_role.r -> own/main.tf:1"];
     assert_eq!(lenses_of(&text, "a/main.tf"), expected);
@@ -216,18 +220,22 @@ fn data_source_lens_names_or_counts_the_owning_stacks() {
 fn no_lens_is_shown_without_a_dependency_between_stacks() {
     let ignore = "# gantrycd:resource-identity: ignore=true\n";
     for (what, text) in [
+        // The role's `resource` block gets an ignore comment.
         (
             "the owner opts out",
             workspace(&reader("a")).replacen("resource", &format!("{ignore}resource"), 1),
         ),
+        // The `data` block gets an ignore comment.
         (
             "the reader opts out",
             workspace(&reader("a")).replace("data \"", &format!("{ignore}data \"")),
         ),
+        // In the state, the data source has the realm `x`, while the role has none.
         (
             "another realm",
             workspace(&reader("a")).replace("data.aws_iam_role.r", "data.aws_iam_role.r realm=x"),
         ),
+        // The data source is added to the code and state of `own` itself.
         (
             "the same stack",
             workspace("")
@@ -248,11 +256,12 @@ fn no_lens_is_shown_without_a_dependency_between_stacks() {
 }
 
 #[test]
-fn lens_does_not_resolve_for_another_offset_or_relation() {
+fn resolving_a_lens_that_the_block_does_not_have_returns_nothing() {
     let fixture = Fixture::new(&workspace(&reader("a")));
     let (snapshot, path) = (fixture.snapshot(), fixture.path("own/main.tf"));
-    // The role's header starts at offset 0. It has a reader, but no duplicate (`Claimant`), and
-    // only data sources have an owner.
+    // A lens is requested by the offset of its block's header and by its kind. The role's header
+    // starts at offset 0, and its only lens is "read by" (`Reader`). It has no "also managed by"
+    // (`Claimant`) or "owned by" (`Owner`) lens.
     assert!(lens(&snapshot, &path, 0, RowRelation::Reader).is_some());
     assert!(lens(&snapshot, &path, 1, RowRelation::Reader).is_none());
     assert!(lens(&snapshot, &path, 0, RowRelation::Claimant).is_none());

@@ -52,7 +52,7 @@ fn with_cursor(account: &str, at: &str) -> String {
 }
 
 #[test]
-fn hovers_on_both_resources_show_that_one_uses_the_other_by_name() {
+fn hovers_show_that_a_database_uses_the_parameter_group_of_another_stack_by_name() {
     // Matches backticks and the Markdown around a link's label.
     let markup = regex::Regex::new(r"[`\[]|\]\([^)]*\)").unwrap();
     // Each case is the account of `b`, the block to hover over and a fragment of the hover.
@@ -80,7 +80,8 @@ fn hovers_on_both_resources_show_that_one_uses_the_other_by_name() {
 }
 
 #[test]
-fn lens_and_references_lead_to_the_consumer_unless_its_account_differs() {
+fn used_by_lens_leads_to_a_resource_that_names_the_object_unless_their_aws_accounts_differ() {
+    // Each case is the account of `b`, and the title of the lens on the parameter group.
     for (account, title) in [
         (SAME_ACCOUNT, Some("used by b")),
         (UNKNOWN_ACCOUNT, Some("may be used by b")),
@@ -88,8 +89,11 @@ fn lens_and_references_lead_to_the_consumer_unless_its_account_differs() {
     ] {
         let fixture = Fixture::new(&with_cursor(account, PARAMETER_GROUP));
         let (snapshot, (path, offset)) = (fixture.snapshot(), fixture.cursor());
+        // `User` selects the "used by" lens.
         let lens = gantrycd_views::ide::lens(&snapshot, &path, offset, RowRelation::User);
         assert_eq!(lens.as_ref().map(|it| &*it.title), title);
+        // The lens leads to `b/main.tf`, and so does "find references" (`false` leaves out the
+        // declaration).
         let targets = lens.map(|it| it.targets).unwrap_or_default();
         assert_eq!(
             targets,
@@ -104,7 +108,7 @@ fn lens_and_references_lead_to_the_consumer_unless_its_account_differs() {
 }
 
 #[test]
-fn tree_lists_the_stacks_that_use_a_resource_by_name() {
+fn sidebar_tree_lists_the_stacks_that_refer_to_a_resource_by_its_cloud_name() {
     let snapshot = Fixture::new(&STACKS.replace("ACCOUNT", SAME_ACCOUNT)).snapshot();
     // Expand stack `a`, and keep descending into the last child until there is a leaf.
     let (mut node, mut lines) = (Some(TreeNode::Stack("a".into())), Vec::new());

@@ -49,7 +49,7 @@ fn linked_arns(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn arn_in_a_string_or_comment_links_to_its_owner() {
+fn arn_in_a_string_or_comment_links_to_the_resource_that_manages_it() {
     let to = r#"account/main.tf:1 resource "aws_iam_role" "r""#;
     let link = (ROLE.to_owned(), to.to_owned());
     for text in [
@@ -83,7 +83,7 @@ fn arn_in_a_string_or_comment_links_to_its_owner() {
 }
 
 #[test]
-fn arn_in_a_json_file_links_to_its_owner() {
+fn arn_in_a_json_file_links_to_the_resource_that_manages_it() {
     let text = format!("{OWNERS}#- web/main.tf.json\n{{\"locals\": {{\"a\": \"{ROLE}\"}}}}\n");
     let fixture = Fixture::windows(&text);
     let (snapshot, path) = (fixture.snapshot(), fixture.path("web/main.tf.json"));
@@ -198,7 +198,7 @@ fn arn_links_to_a_resource_that_is_about_to_be_imported() {
 }
 
 #[test]
-fn the_tooltip_names_ten_owners_and_counts_the_rest() {
+fn tooltip_of_an_arn_link_names_ten_managing_resources_and_counts_the_rest() {
     // Returns the tooltip of the link in `web` when this many stacks manage the object.
     let tooltip = |stacks: usize| {
         let mut text = String::from(indoc! {r#"

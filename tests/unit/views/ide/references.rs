@@ -44,7 +44,8 @@ const WORKSPACE: &str = indoc! {r#"
 "#};
 
 /// Returns the references, as `PATH:LINE HEADER`, with the cursor before the first occurrence of
-/// `at`. The declaration is the resource that manages the object.
+/// `at`. If `include_declaration` is `true`, they also include the resource that manages the
+/// object.
 #[track_caller]
 fn references_at(at: &str, include_declaration: bool) -> Vec<String> {
     let text = WORKSPACE.replacen(at, &format!("$0{at}"), 1);
@@ -86,7 +87,8 @@ fn references_of_a_data_source_are_all_readers_of_the_same_object() {
 }
 
 #[test]
-fn references_cover_the_duplicates_and_readers_of_every_instance() {
+fn references_of_a_for_each_resource_include_the_duplicates_and_readers_of_each_instance() {
+    // The first state file also manages instance `x`, and the second reads instance `y`.
     let expected = ["old/only.tfstate", "old/readers.tfstate"];
     assert_eq!(
         references_at(r#"resource "aws_s3_bucket""#, false),
@@ -98,14 +100,14 @@ fn references_cover_the_duplicates_and_readers_of_every_instance() {
 }
 
 #[test]
-fn no_references_without_a_dependency_or_duplicate() {
+fn block_has_no_references_if_no_other_stack_reads_or_manages_its_object() {
     for text in [
         // No other stack reads or manages the queue.
         r#"resource "aws_sqs_queue""#,
         // One data source is in another realm, and the other has an ignore comment.
         r#"data "aws_iam_role" "other""#,
         r#"data "aws_iam_role" "out""#,
-        // The cursor is in a block's body instead of its header.
+        // The cursor is in the body of the bucket or the role instead of its header.
         "for_each",
         "{}\nresource \"aws_s3",
     ] {

@@ -49,7 +49,8 @@ fn definitions(text: &str) -> Vec<String> {
 #[test]
 fn remote_output_reference_leads_to_the_output_block() {
     let (a, b) = (r#"a/main.tf:4 output "id""#, r#"b/main.tf:4 output "id""#);
-    // Each reference follows `data.terraform_remote_state.`.
+    // Each case is the rest of a reference that starts with `data.terraform_remote_state.`, and the
+    // outputs that it leads to.
     for (reference, expected) in [
         ("one.outputs.i$0d", &[a][..]),
         (r#"o$0ne.outputs["id"].name"#, &[a]),
@@ -81,7 +82,8 @@ fn remote_output_reference_leads_to_the_output_block() {
 }
 
 #[test]
-fn remote_state_block_shows_and_leads_to_the_stack_that_it_reads() {
+fn definition_hover_and_lens_of_a_remote_state_block_show_the_stack_that_it_reads() {
+    // Put the cursor on the header of the data source `one`.
     let text = WORKSPACE.replace("\"one\"", r#"$0"one""#);
     assert_eq!(definitions(&text), [r#"a/main.tf:2 backend "http""#]);
     assert_eq!(
@@ -100,7 +102,8 @@ fn remote_state_block_shows_and_leads_to_the_stack_that_it_reads() {
     assert_eq!(
         lenses.map(|lens| lens.title).collect::<Vec<_>>(),
         [
-            // The lenses of the blocks `one` and `each`.
+            // The lenses of the blocks `one` and `each`. `optional`, whose count is unknown, has
+            // none.
             "after the next apply: reads the state of a",
             "reads the state of a; after the next apply: reads the state of b"
         ]

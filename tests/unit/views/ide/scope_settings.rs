@@ -20,7 +20,7 @@ const STACK: &str = indoc! {r#"
 "#};
 
 #[test]
-fn provider_keys_and_known_scopes_are_completed() {
+fn scopes_setting_is_completed_with_provider_names_and_known_accounts() {
     // Returns what the cursor's line becomes after accepting each completion.
     let lines = |text: &str| {
         let completions = completions(&format!("{STACK}{text}\n")).into_iter();

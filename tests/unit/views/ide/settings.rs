@@ -34,6 +34,7 @@ fn line_after_accepting(text: &str, name: &str) -> String {
     line.clone()
 }
 
+/// The top-level blocks and attributes of `gantrycd.hcl`, in the order in which they are offered.
 const SECTIONS: [&str; 11] = [
     "checks",
     "exclude",
@@ -50,7 +51,7 @@ const SECTIONS: [&str; 11] = [
 const SEVERITIES: [&str; 5] = ["off", "hint", "information", "warning", "error"];
 
 #[test]
-fn top_level_offers_the_sections_that_are_not_set_yet() {
+fn top_level_completion_in_gantrycd_hcl_offers_the_sections_that_are_not_set_yet() {
     for text in [
         "$0",
         "\n$0\n",
@@ -70,7 +71,7 @@ fn top_level_offers_the_sections_that_are_not_set_yet() {
         SECTIONS[1..],
         "`checks` is already set"
     );
-    // `variables` would be the fifth section, but is already set.
+    // `variables` is already set, so `environment` directly follows the first four sections.
     assert_eq!(
         offered_names("variables = {}\n$0")[4..],
         [
@@ -87,7 +88,8 @@ fn top_level_offers_the_sections_that_are_not_set_yet() {
 }
 
 #[test]
-fn section_offers_the_keys_that_are_not_set_yet() {
+fn completion_inside_a_gantrycd_hcl_section_offers_the_keys_that_are_not_set_yet() {
+    // The keys of `checks` are the codes of all checks.
     let codes: Vec<_> = ALL_CHECKS.iter().map(|it| it.code).collect();
     for text in [
         indoc! {"
@@ -122,6 +124,7 @@ fn section_offers_the_keys_that_are_not_set_yet() {
     "#});
     assert_eq!(others.len(), codes.len() - 1);
     assert!(!others.contains(&"syntax".to_owned()));
+    // The other sections have fixed keys.
     let states_keys = [
         "tool",
         "parallelism",
@@ -198,7 +201,7 @@ fn section_offers_the_keys_that_are_not_set_yet() {
 }
 
 #[test]
-fn check_in_object_form_offers_severity_and_exclude() {
+fn completion_inside_the_settings_of_one_check_offers_severity_and_exclude() {
     assert_eq!(
         offered_names(indoc! {"
             checks {
@@ -239,7 +242,7 @@ fn check_in_object_form_offers_severity_and_exclude() {
 }
 
 #[test]
-fn values_are_completed_with_any_missing_quotes() {
+fn completing_a_value_in_gantrycd_hcl_adds_any_missing_quotes() {
     // Each case has the cursor on a severity, and the line that results from accepting `hint`.
     for (text, line) in [
         (
@@ -345,7 +348,7 @@ fn values_are_completed_with_any_missing_quotes() {
 }
 
 #[test]
-fn stack_label_offers_the_names_of_unconfigured_stacks() {
+fn label_of_a_stack_block_is_completed_with_stacks_that_have_no_block_yet() {
     // Each case has the cursor on a label, and the line that results from accepting `live/b`.
     for (text, line) in [
         ("stack \"$0\" {\n}\n", r#"stack "live/b" {"#),
@@ -453,7 +456,7 @@ fn nothing_is_offered_where_the_settings_have_no_fixed_choices() {
 }
 
 #[test]
-fn settings_are_not_offered_in_other_files() {
+fn gantrycd_hcl_settings_are_not_offered_in_tf_or_tfvars_files() {
     for text in [
         indoc! {"
             #- gantrycd.hcl
@@ -471,7 +474,7 @@ fn settings_are_not_offered_in_other_files() {
 }
 
 #[test]
-fn hover_explains_keys_and_values() {
+fn hover_in_gantrycd_hcl_explains_known_keys_and_values() {
     let hover_text = |text: &str| hover(&format!("{STACKS}{text}")).unwrap_or_default();
     assert_eq!(
         hover_text("che$0cks {\n}\n"),
@@ -552,6 +555,7 @@ fn hover_on_a_check_code_shows_its_severity_and_where_it_is_set() {
           syn$0tax = null
         }
     "};
+    // `null` keeps the check's default severity.
     let own = hover(DEFAULT_SEVERITY).unwrap();
     assert!(
         own.starts_with("Default severity `warning` (`hint` in editors)\n\n"),
@@ -587,7 +591,7 @@ fn hover_on_a_check_code_shows_its_severity_and_where_it_is_set() {
 }
 
 #[test]
-fn hover_on_a_variable_value_says_that_it_sets_the_realm_tag() {
+fn hover_on_a_variable_in_gantrycd_hcl_shows_the_realm_that_it_sets() {
     let text = indoc! {r#"
         #- main.tf
         variable "r" {}

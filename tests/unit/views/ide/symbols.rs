@@ -73,20 +73,20 @@ const READER: &str = "data.aws_iam_role.deploy | live/web: reads \
 const BUCKET: &str = r#"module.m["a"].aws_s3_bucket.deployed"#;
 
 #[test]
-fn a_pasted_id_finds_its_owner_and_then_its_readers() {
+fn search_for_a_full_arn_finds_the_resource_and_then_the_data_sources_that_read_it() {
     let arn = "arn:aws:iam::111122223333:role/Shop-Deploy";
     assert_eq!(found_symbols(arn), [ROLE, READER]);
     assert_eq!(found_symbols(&format!(" \"{arn}\"\n")), [ROLE, READER]);
-    // If the letter case differs, only the text search matches, and that finds owners but not
-    // readers.
+    // Data sources are only found by the exact ID, while resources are found in any letter case.
     assert_eq!(found_symbols(&arn.to_uppercase()), [ROLE]);
+    // An ID tag is found too, and so is an ARN that only a data source has.
     assert_eq!(names("The-Queue"), ["aws_sqs_queue.declared"]);
     let vpc = "arn:aws:ec2:eu-west-1:111122223333:vpc/v";
     assert_eq!(names(vpc), ["data.aws_vpc.nobodys"]);
 }
 
 #[test]
-fn partial_id_finds_the_resource() {
+fn search_for_part_of_an_arn_finds_the_resource() {
     for part in ["role/shop", "Shop-Deploy", "hop-dep", "iam::111122223333"] {
         assert_eq!(found_symbols(part), [ROLE], "{part}");
     }
@@ -133,13 +133,13 @@ fn address_prefixed_with_its_stack_finds_the_resource() {
 }
 
 #[test]
-fn realm_finds_resources_that_are_in_it_now_or_after_the_next_apply() {
+fn search_for_a_realm_finds_the_resources_in_it_now_or_after_the_next_apply() {
     assert_eq!(names("blue"), [BUCKET]);
     assert_eq!(names("later"), ["aws_sns_topic.alerts"]);
 }
 
 #[test]
-fn a_stack_is_found_by_its_name_and_shown_at_its_backend() {
+fn search_for_a_stack_name_leads_to_its_backend_block() {
     let account = "live/account | - | live/account/main.tf:2";
     assert_eq!(found_symbols("live/account"), [account]);
     assert_eq!(found_symbols("account"), [account]);
@@ -159,9 +159,10 @@ fn resource_without_configuration_is_located_at_its_state_file() {
 
 #[test]
 fn short_query_matches_only_prefixes() {
-    // Queries under three characters are short. Three addresses start with `aws_`.
+    // A query of one or two characters only matches the start of a name. Three addresses start with
+    // `aws_`.
     assert_eq!(names("aw").len(), 3);
-    // These are found by their ARNs.
+    // `ar` is the start of these resources' ARNs.
     let arns = [BUCKET, "aws_sns_topic.alerts", "aws_iam_role.deploy"];
     assert_eq!(names("ar"), arns, "the shortest ARN comes first");
     // `oy` is only the end of `deploy`, and no name contains a NUL byte.

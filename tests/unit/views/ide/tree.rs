@@ -1,8 +1,13 @@
 //! Tests for the editor's sidebar tree, which is rendered as text for comparison.
 //!
-//! Each line is `KIND LABEL: DESCRIPTION`, where the kind selects the icon. A `Gap` is a reason why
-//! resources couldn't be compared, `Claims` lists the resources that have an identity, `Others`
-//! lists the rest, and an `EndingDuplicate` is one that the next apply resolves.
+//! Each line is `KIND LABEL: DESCRIPTION`. Users only see the label and description, while the kind
+//! selects the icon. In `Stack base: 3 resources`, the kind is `Stack` and the label is `base`. The
+//! less obvious kinds are:
+//!
+//! - `Gaps`: how many resources were compared, with a `Gap` for each reason why others weren't.
+//! - `Claims`: the resources that have an identity (an ID plus an optional realm).
+//! - `Others`: the resources that don't.
+//! - `EndingDuplicate`: a duplicate that the next apply resolves.
 //!
 //! In a fixture, `#- PATH` starts a file, and each line of a state file is a resource instance,
 //! with its ARN and realm tag.
@@ -77,7 +82,7 @@ fn stack(name: &str) -> TreeNode {
 }
 
 #[test]
-fn top_level_lists_coverage_then_duplicates_then_stacks() {
+fn sidebar_lists_how_many_resources_were_compared_then_duplicates_then_stacks() {
     let snapshot = Fixture::new(WORKSPACE).snapshot();
     assert_eq!(
         render(&snapshot, None, 3),
@@ -104,7 +109,7 @@ Stacks Stacks: 3
 }
 
 #[test]
-fn stack_lists_its_duplicates_resources_and_readers() {
+fn expanding_a_stack_lists_its_duplicates_its_resources_and_the_stacks_that_read_it() {
     let snapshot = Fixture::new(WORKSPACE).snapshot();
     assert_eq!(
         render(&snapshot, Some(&stack("live/base")), 3),
@@ -156,7 +161,8 @@ fn resource_item_has_the_location_of_its_block_and_a_tooltip() {
 
 #[test]
 fn items_show_how_the_next_apply_changes_an_identity() {
-    // The next apply gives the bucket and the queue an ID tag, forgets `gone` and imports `come`.
+    // The next apply gives the bucket `b` and the queue an ID tag, removes `gone` from the state
+    // and imports `come`.
     let snapshot = Fixture::new(indoc! {r#"
         #- a/main.tf
         resource "aws_s3_bucket" "b" {
@@ -274,6 +280,7 @@ Page 201 to 400: aws_sqs_queue.q[200] … aws_sqs_queue.q[399]
 Page 401 to 401: aws_sqs_queue.q[400] … aws_sqs_queue.q[400]
 "
     );
+    // Returns the items on the page that starts at index `from`.
     let page = |from| {
         children(
             &snapshot,
@@ -310,6 +317,7 @@ fn many_stacks_are_grouped_by_directory() {
         ]
     });
     let snapshot = stacks(names.chain(["test/lonely".to_owned(), "all".to_owned()]));
+    // `Stacks` lists the stacks with a given path prefix, so an empty prefix is the top level.
     assert_eq!(
         render(&snapshot, Some(&TreeNode::Stacks(String::new())), 1),
         "\
@@ -328,7 +336,7 @@ Stacks test: 31
 }
 
 #[test]
-fn directory_with_a_single_stack_is_collapsed_into_it() {
+fn directory_with_a_single_stack_is_shown_as_that_stack_instead_of_a_group() {
     let names = (0..60).map(|it| format!("stacks/s{it:02}/prod"));
     let snapshot = stacks(names);
     let all = render(&snapshot, Some(&TreeNode::Stacks(String::new())), 1);
@@ -344,13 +352,16 @@ fn expanding_a_node_that_no_longer_exists_returns_no_children() {
         realm: realm.map(str::to_owned),
         resource_type: "aws_s3_bucket".to_owned(),
     };
+    // As a control, a node that does exist lists the two buckets.
     assert_eq!(children(&snapshot, Some(&duplicate(Some("live")))).len(), 2);
     for node in [
+        // There is no such stack or directory.
         stack("live/gone"),
         TreeNode::Stacks("gone/".to_owned()),
         // The duplicate only exists in the realm `live`.
         duplicate(None),
         duplicate(Some("no realm")),
+        // The list of what `live/shop` reads from a stack that doesn't exist.
         TreeNode::Reads {
             reader: "live/shop".to_owned(),
             owner: "live/gone".to_owned(),
@@ -383,7 +394,7 @@ fn empty_groups_are_shown_with_a_count_of_zero() {
 }
 
 #[test]
-fn listing_stacks_does_not_replan_cached_ones() {
+fn listing_stacks_does_not_evaluate_cached_stacks_again() {
     let stack = |name| format!("#- {name}/main.tf\nresource \"aws_vpc\" \"v\" {{}}\n");
     let fixture = Fixture::new(&["a", "b"].map(stack).concat());
     let snapshot = fixture.cached_snapshot();

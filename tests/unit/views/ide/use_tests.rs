@@ -1,5 +1,5 @@
-//! Tests for hovers, code lenses and references on objects that other stacks *use*, meaning that
-//! one of their resources has the object's ID in an attribute.
+//! Tests for hovers, code lenses and references on objects that other stacks *use*. A *consumer* is
+//! a resource in another stack that has the object's ID in an attribute.
 //!
 //! In a fixture, `#- PATH` starts a file, and each line of a state file is a resource instance, on
 //! which `.NAME=` sets an attribute. `$0` marks the cursor. To *plan* a stack is to evaluate its
@@ -19,6 +19,7 @@ use indoc::{formatdoc, indoc};
 const SUBNET_ID: &str = "subnet-0123456789abcdef0";
 const OLD_SUBNET: &str = "resource \"aws_subnet\" \"old\" {}\n";
 const NEW_SUBNET: &str = "resource \"aws_subnet\" \"new\" {}\n";
+/// The two instances that use the old subnet, as `PATH:LINE HEADER`.
 const CONSUMERS: [&str; 2] = [
     r#"api/main.tf:1 resource "aws_instance" "x""#,
     r#"web/main.tf:1 resource "aws_instance" "x""#,
@@ -60,7 +61,7 @@ fn unplanned_snapshot(fixture: &Fixture) -> Snapshot {
 }
 
 #[test]
-fn hovers_on_a_subnet_and_its_consumer_name_each_other() {
+fn hovers_on_a_subnet_and_an_instance_that_uses_its_id_name_each_other() {
     let text = hover(&workspace().replace(OLD_SUBNET, &format!("$0{OLD_SUBNET}"))).unwrap();
     let line = text
         .lines()
@@ -83,16 +84,18 @@ fn hovers_on_a_subnet_and_its_consumer_name_each_other() {
 }
 
 #[test]
-fn lenses_references_and_hovers_do_not_replan_cached_consumers() {
+fn lenses_references_and_hovers_do_not_evaluate_cached_downstream_stacks_again() {
     let fixture = Fixture::new(&workspace());
     let (snapshot, path) = (unplanned_snapshot(&fixture), fixture.path("net/main.tf"));
+    // `User` selects the "used by" lens.
     let [(span, RowRelation::User)] = lens_spans(&snapshot, &path)[..] else {
         panic!("only the used subnet has a lens");
     };
     let lens = lens(&snapshot, &path, span.start, RowRelation::User).unwrap();
     assert_eq!(lens.title, "used by 2 stacks");
     assert_eq!(describe_targets(&snapshot, &lens.targets), CONSUMERS);
-    // Offset 0 is the header of the old subnet.
+    // Request the references (without the declaration) and the hover at offset 0, which is the old
+    // subnet's header.
     assert_eq!(references(&snapshot, &path, 0, false), lens.targets);
     assert!(
         gantrycd_views::ide::hover(&snapshot, &Default::default(), &path, 0, &|_| String::new())
@@ -107,8 +110,9 @@ fn lenses_references_and_hovers_do_not_replan_cached_consumers() {
 }
 
 #[test]
-fn reference_to_a_moved_consumer_leads_to_its_new_block() {
-    // Rename the instance in `api`, whose state still has the old address.
+fn find_references_follows_a_moved_block_in_the_downstream_stack() {
+    // Rename the instance in `api` from `x` to `y`, with a `moved` block above it. The state still
+    // has the old address.
     let moved = indoc! {r#"
         moved {
           from = aws_instance.x
@@ -123,7 +127,7 @@ fn reference_to_a_moved_consumer_leads_to_its_new_block() {
 }
 
 #[test]
-fn finding_for_a_deleted_resource_leads_to_its_consumers() {
+fn find_references_where_a_resource_was_deleted_lists_the_resources_that_still_use_it() {
     let fixture = Fixture::new(&workspace());
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let path = fixture.path("net/main.tf");
@@ -132,6 +136,7 @@ fn finding_for_a_deleted_resource_leads_to_its_consumers() {
     workspace.open_document(&path, Source::new(&format!("{NEW_SUBNET}locals {{}}\n")));
     let (snapshot, _) = analyzer.update(&mut workspace);
     let findings = checks::run(&snapshot, &Default::default());
+    // Returns the consumers that the finding at this offset leads to.
     let consumers = |offset: usize| {
         let found = consumers_at(
             &FileProblems::new(&snapshot, &findings[0].location.path, &findings),
@@ -139,7 +144,8 @@ fn finding_for_a_deleted_resource_leads_to_its_consumers() {
         );
         describe_targets(&snapshot, &found)
     };
-    // The deleted block was on the first line, which now holds `NEW_SUBNET`.
+    // The deleted block was on the first line, which now holds `NEW_SUBNET`. The finding matches
+    // from the start of that line to its end, but not on the next line.
     assert_eq!(consumers(0), CONSUMERS);
     assert_eq!(consumers(NEW_SUBNET.len() - 1), CONSUMERS);
     assert_eq!(consumers(NEW_SUBNET.len()), [""; 0]);

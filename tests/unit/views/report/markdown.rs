@@ -66,7 +66,7 @@ fn words_that_markdown_could_turn_into_links_become_inline_code() {
 }
 
 #[test]
-fn name_with_backticks_is_kept_outside_the_link_label() {
+fn name_that_contains_backticks_is_shown_beside_its_link_instead_of_as_the_link_text() {
     // An ordinary name is the label. Parentheses in the URL are escaped.
     assert_eq!(link(&code("a"), "file:///b(c)"), "[`a`](file:///b%28c%29)");
     // VS Code may end a label inside double backticks, so this name gets a separate link.

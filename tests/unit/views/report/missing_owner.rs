@@ -10,7 +10,8 @@ use indoc::formatdoc;
 #[test]
 fn hover_explains_why_the_stack_behind_a_remote_state_is_unknown() {
     let unset = "`var.unset` has no default and isn't set in a `.tfvars` file or `gantrycd.hcl`";
-    // Each case has an extra line for the data source, the `key` that it reads, and the reason.
+    // Each case is an extra line for the data source's body, the expression for the state `key`
+    // that it reads, and the reason that the hover must give.
     for (extra_line, key, expected) in [
         (
             "",
@@ -48,6 +49,7 @@ fn hover_explains_why_the_stack_behind_a_remote_state_is_unknown() {
             "\"net\"",
             "an ignore comment turns off this dependency".to_owned(),
         ),
+        // The first instance reads `net`, but the second reads a state that no stack has.
         (
             "count = 2",
             r#"["net", "x"][count.index]"#,

@@ -5,7 +5,7 @@ use gantrycd_identity::Address;
 use gantrycd_views::internals::{address_matches, parse_file_line};
 
 #[test]
-fn line_and_column_are_parsed_even_if_the_path_contains_colons() {
+fn explain_parses_path_line_and_column_even_if_the_path_contains_colons() {
     for (text, expected) in [
         ("a/main.tf:3", Some(("a/main.tf", 3, None))),
         ("a/main.tf:3:14", Some(("a/main.tf", 3, Some(14)))),
@@ -27,7 +27,7 @@ fn line_and_column_are_parsed_even_if_the_path_contains_colons() {
 }
 
 #[test]
-fn address_without_an_instance_key_matches_any_instance() {
+fn explain_matches_every_instance_if_the_address_has_no_instance_key() {
     let parse = |text| Address::parse(text).unwrap();
     // Each case is what the user typed, an instance's address, and whether they match.
     for (query, address, expected) in [

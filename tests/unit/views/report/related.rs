@@ -1,5 +1,6 @@
-//! Tests for `related_rows`, which finds the resource instances in other stacks that are connected
-//! to the same object, and says when each connection exists.
+//! Tests for `related_rows`. Given a resource instance (a *row*), it lists the other instances that
+//! manage, read or use the same cloud object, and says whether they do so until or only after the
+//! next apply.
 
 use gantrycd_claims::{RowRef, Timing};
 use gantrycd_support::fixture::Fixture;
@@ -7,7 +8,7 @@ use gantrycd_views::report::related_rows;
 use indoc::formatdoc;
 
 #[test]
-fn resource_deleted_in_one_stack_is_related_to_its_import_in_another() {
+fn policy_deleted_in_one_stack_and_imported_in_another_lists_each_stack_as_related() {
     let arn = "arn:aws:iam::111122223333:policy/p";
     // `#- PATH` starts a file. The policy is in the state of `a`, but no longer in its empty
     // `main.tf`, and `b` is about to import it.
@@ -22,7 +23,8 @@ fn resource_deleted_in_one_stack_is_related_to_its_import_in_another() {
         }}
     "})
     .snapshot();
-    // Lists the stack and timing of everything related to a stack's only resource.
+    // Returns the stack and timing of each instance that is related to this stack's policy, which
+    // is its only row.
     let related = |stack| {
         let only_resource = RowRef {
             stack,

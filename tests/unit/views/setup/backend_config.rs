@@ -1,16 +1,22 @@
 //! Tests that `gantrycd-ls init` derives the `backend_config` setting from the `-backend-config`
 //! options that CI passes to `terraform init`.
 //!
-//! In a test's files, `app/ backend(bucket) variables(size)` is a root module whose `s3` backend
-//! sets `bucket` and which declares the variable `size`. `app/dev.hcl sets(key)` is a file that
-//! sets `key`, and `#- PATH` starts a file that is given in full.
+//! Each test calls [`check`] with a repository's files, written in this shorthand:
 //!
-//! [`check`] expects the proposed `stack` blocks for `gantrycd.hcl`, followed by any questions for
-//! the user. A block is written as `LABEL { ARGUMENTS }`, without quotes. The label `app@dev`
-//! selects one environment of `app`.
+//! - `app/ backend(bucket) variables(size)` is a root module whose `s3` backend sets `bucket`, and
+//!   which declares the variable `size`. The backend is complete once it has `bucket` and `key`.
+//! - `app/dev.tfvars sets(size)` is a file that assigns a value to `size`.
+//! - `#- PATH` starts a file that is given in full.
 //!
-//! A proposed value may contain placeholders. For the directory `live/eu/net`, `{directory:-1}` is
-//! `net` and `{directory:2..}` is `eu/net`.
+//! The second argument lists what `init` should propose:
+//!
+//! - `app { ARGUMENTS }` is the block `stack "app" { ARGUMENTS }` for `gantrycd.hcl`, on one line
+//!   and without quotes. The label `app@dev` selects the environment `dev` of `app`.
+//! - `question for app: …` is the first sentence of a question that `init` asks the user.
+//!
+//! A proposed value may contain placeholders. For the stack `live/eu/net@dev`, `{environment}` is
+//! `dev`, `{directory}` is `live/eu/net`, `{directory:-1}` is `net` and `{directory:2..}` is
+//! `eu/net`.
 
 use indoc::{formatdoc, indoc};
 
@@ -39,7 +45,7 @@ fn workflow(job: &str, script: &str) -> String {
 const IN_APP: &str = "defaults: { run: { working-directory: app } }";
 
 #[test]
-fn literal_arguments_are_proposed_without_credentials() {
+fn init_copies_backend_config_options_from_ci_except_for_credentials() {
     // `secret_key` and `profile` are credentials, which wouldn't work on another machine.
     let script = concat!(
         "terraform init -backend-config=bucket=st -backend-config 'key=app/dev' \\\n",
@@ -64,7 +70,7 @@ fn literal_arguments_are_proposed_without_credentials() {
 }
 
 #[test]
-fn workflow_matrix_becomes_one_block_with_placeholders() {
+fn init_turns_a_github_workflow_matrix_into_one_stack_block_with_placeholders() {
     let job = indoc! {"
         strategy: { matrix: { dir: [app, net], env: [dev, prod] } }
         env: { BUCKET: 'st-${{ matrix.env }}' }
@@ -87,7 +93,7 @@ fn workflow_matrix_becomes_one_block_with_placeholders() {
 }
 
 #[test]
-fn argument_that_fits_no_placeholder_is_proposed_per_environment() {
+fn init_writes_a_stack_block_per_environment_if_bucket_names_follow_no_pattern() {
     // The key follows from the environment's name, but the bucket's `a1` and `b2` don't.
     let job = format!(
         "strategy: {{ matrix: {{ include: [{{ env: dev, id: a1 }}, {{ env: prod, id: b2 }}] }} }}\n\
@@ -112,9 +118,10 @@ fn argument_that_fits_no_placeholder_is_proposed_per_environment() {
 }
 
 #[test]
-fn pipeline_with_a_variable_directory_is_used_only_if_the_state_key_varies_with_it() {
-    // The pipelines run in `live/X` with the key `X/x`, for an unknown X. That fits `app` and
-    // `eu/net`, but `own` already sets its key, and `other` isn't under `live`.
+fn init_uses_a_ci_job_that_runs_in_any_directory_only_if_its_state_key_includes_the_directory() {
+    // Both pipelines run in `live/X` and pass the key `X/x`, where X is only known at run time.
+    // That fits `live/app` and `live/eu/net`. `live/own` already sets its key, and `other` isn't
+    // under `live`.
     let stacks = indoc! {"
         live/app/ backend()
         live/eu/net/ backend()
@@ -124,6 +131,7 @@ fn pipeline_with_a_variable_directory_is_used_only_if_the_state_key_varies_with_
         "question for other: The backend is missing `key`, and no matching backend file was found";
     let init = "terraform init -backend-config=bucket=st -backend-config=key";
     let job = "defaults: { run: { working-directory: 'live/${{ inputs.stack }}' } }";
+    // One pipeline chooses the directory with `working-directory`, and the other with `cd`.
     let in_job = workflow(
         job,
         &format!("{init}=${{{{ inputs.stack }}}}/x\nterraform apply"),
@@ -158,7 +166,7 @@ fn pipeline_with_a_variable_directory_is_used_only_if_the_state_key_varies_with_
 }
 
 #[test]
-fn backend_arguments_are_proposed_for_the_directory_that_the_script_changes_to() {
+fn init_proposes_backend_config_for_the_directory_that_the_ci_script_changes_to() {
     // The repository's root is a module too, but the script leaves it before `terraform init`.
     let job = "env: { TF_CLI_ARGS_init: -backend-config=bucket=st }";
     let script = indoc! {"
@@ -207,7 +215,7 @@ fn init_asks_the_user_for_a_backend_argument_that_is_secret() {
 }
 
 #[test]
-fn arguments_are_combined_with_backend_files() {
+fn init_proposes_both_backend_files_and_inline_backend_config_if_ci_passes_both() {
     let job = format!("strategy: {{ matrix: {{ env: [dev, prod] }} }}\n{IN_APP}");
     let files = indoc! {"
         app/ backend()
@@ -224,7 +232,7 @@ fn arguments_are_combined_with_backend_files() {
 }
 
 #[test]
-fn init_asks_the_user_when_only_some_jobs_override_the_backend() {
+fn init_asks_the_user_when_only_some_ci_jobs_override_the_state_key() {
     let pipeline = workflow(
         IN_APP,
         "terraform init -backend-config=key=preview\nterraform apply",
@@ -241,7 +249,7 @@ fn init_asks_the_user_when_only_some_jobs_override_the_backend() {
 }
 
 #[test]
-fn atlantis_repo_rel_dir_becomes_the_directory_placeholder() {
+fn init_turns_the_atlantis_variable_repo_rel_dir_into_a_directory_placeholder() {
     check(
         indoc! {"
             live/app/ backend()

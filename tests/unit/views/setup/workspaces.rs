@@ -1,12 +1,19 @@
 //! Tests that `gantrycd-ls init` finds the names of a stack's Terraform workspaces.
 //!
-//! In a test's files, `a/ backend(bucket) variables(size)` is a root module whose `s3` backend sets
-//! `bucket` and which declares the variable `size`. `a/dev.tfvars sets(size)` is a file that sets
-//! it, and `#- PATH` starts a file that is given in full.
+//! Each test calls [`check`] with a repository's files, written in this shorthand:
 //!
-//! [`check`] expects the proposed `stack` blocks for `gantrycd.hcl`, followed by any questions for
-//! the user. A block is written as `LABEL { ARGUMENTS }`, without quotes. The label `a@dev` selects
-//! one Terraform workspace of `a`.
+//! - `a/ backend(bucket) variables(size)` is a root module whose `s3` backend sets `bucket`, and
+//!   which declares the variable `size`. The backend is complete once it has `bucket` and `key`.
+//! - `a/dev.tfvars sets(size)` is a file that assigns a value to `size`.
+//! - `#- PATH` starts a file that is given in full.
+//!
+//! The second argument lists what `init` should propose:
+//!
+//! - `a { ARGUMENTS }` is the block `stack "a" { ARGUMENTS }` for `gantrycd.hcl`, on one line
+//!   and without quotes. The label `a@dev` selects the workspace `dev` of `a`.
+//! - `question for a: …` is the first sentence of a question that `init` asks the user.
+//!
+//! In a proposed path, `*` stands for the name of a workspace.
 
 use indoc::{formatdoc, indoc};
 
@@ -22,8 +29,8 @@ const USES_WORKSPACE: &str = indoc! {r#"
 "#};
 
 #[test]
-fn workspace_names_are_guessed_from_variable_files() {
-    // Each layout has a file for `blue` and one for `prod-eu`, where the `*` is.
+fn init_guesses_terraform_workspace_names_from_tfvars_file_names() {
+    // For each pattern, create two variable files by replacing `*` with `blue` and `prod-eu`.
     for pattern in [
         "etc/*.tfvars",
         "terraform-*.tfvars",
@@ -60,7 +67,7 @@ fn workspace_names_are_guessed_from_variable_files() {
 }
 
 #[test]
-fn variable_files_are_not_taken_for_workspaces_without_other_evidence() {
+fn init_does_not_guess_workspaces_from_tfvars_without_other_evidence_of_workspaces() {
     let files = indoc! {"
         a/ backend(bucket, key) variables(v)
         b/ backend(bucket, key)
@@ -78,15 +85,16 @@ fn variable_files_are_not_taken_for_workspaces_without_other_evidence() {
     );
     let unclear = "question for a: It's unclear which stacks use these variable files: \
         dev.tfvars, prod.tfvars";
-    // One in the directory of `b` isn't.
+    // A Makefile in the directory of `b` says nothing about `a`.
     check(&format!("{files}#- b/Makefile\n{makefile}"), &[unclear]);
-    // The `default` workspace has state, so it may be one of the two environments.
+    // `a` uses workspaces, but its `default` workspace has state. `dev.tfvars` or `prod.tfvars` may
+    // belong to that one, so their names aren't proposed as workspaces.
     let state = "#- a/terraform.tfstate\ndata.aws_s3_bucket.b arn=arn:aws:s3:::b\n";
     check(&format!("{files}{USES_WORKSPACE}{state}"), &[unclear]);
 }
 
 #[test]
-fn workspace_names_are_guessed_from_maps_and_files_indexed_by_workspace() {
+fn init_guesses_workspace_names_from_maps_and_paths_that_use_terraform_workspace() {
     let files = |value: &str| {
         formatdoc! {r#"
             a/ backend(bucket, key)
@@ -121,7 +129,7 @@ fn workspace_names_are_guessed_from_maps_and_files_indexed_by_workspace() {
 }
 
 #[test]
-fn workspace_names_are_taken_from_ci_pipelines() {
+fn init_takes_terraform_workspace_names_from_ci_pipelines() {
     check(
         indoc! {"
             a/ backend(bucket, key)
@@ -153,7 +161,7 @@ fn workspace_names_are_taken_from_ci_pipelines() {
 }
 
 #[test]
-fn workspace_names_are_guessed_from_a_script_only_if_literal_and_generic() {
+fn init_takes_workspaces_from_a_shared_script_only_if_they_have_plain_names_like_dev_and_prod() {
     // A script at the root, shared by `a` and `b`, creates these two workspaces.
     let files = |names: [&str; 2]| {
         let lines = names
@@ -169,14 +177,15 @@ fn workspace_names_are_guessed_from_a_script_only_if_literal_and_generic() {
         &files(["dev", "prod"]),
         &["a { workspaces = [dev, prod] }", GUESS],
     );
-    // Such specific names may be meant for another directory.
+    // `b-dev` and `b-prod` may be meant for another directory, such as `b`.
     check(&files(["b-dev", "b-prod"]), &[UNNAMED]);
     // One name is computed, and the other alone may just be an example.
     check(&files(["dev", "$NAME"]), &[UNNAMED]);
 }
 
 #[test]
-fn non_prod_tfvars_is_not_assigned_to_the_prod_workspace() {
+fn init_does_not_propose_non_prod_tfvars_for_the_prod_workspace() {
+    // `non-prod.tfvars` contains the word `prod`, but `init` must ask instead of assigning it.
     check(
         &formatdoc! {"
             a/ backend(bucket, key) variables(v)

@@ -32,7 +32,7 @@ fn allow_directive_is_completed_only_at_the_start_of_a_comment() {
 }
 
 #[test]
-fn allow_comment_offers_the_check_codes_that_it_does_not_list_yet() {
+fn allow_comment_is_completed_with_the_check_codes_that_it_does_not_list_yet() {
     // Accepting the check code `bare-null` replaces the whole word at the cursor, `bar`.
     let lines = completed("# gantrycd-ls: allow syntax, ba$0r -- why");
     assert!(lines.contains(&"# gantrycd-ls: allow syntax, bare-null -- why".to_owned()));

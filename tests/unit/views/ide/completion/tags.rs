@@ -10,8 +10,8 @@ use indoc::{formatdoc, indoc};
 const REALM: &str = "gantrycd:resource-identity-realm";
 const ID: &str = "gantrycd:resource-identity";
 
-/// The state of three stacks, which every test includes. Two have a bucket tagged with the realm
-/// `live`, and one with `dev`.
+/// The state of three stacks, which every test includes. Each line is a resource instance with its
+/// ARN and realm tag, so the realm `live` is used twice and `dev` once.
 const REALMS: &str = indoc! {"
     #- r1/terraform.tfstate
     aws_s3_bucket.b arn=arn:aws:s3:::b1 realm=live
@@ -63,7 +63,8 @@ fn queue(tags: &str) -> String {
 }
 
 #[test]
-fn realm_and_id_keys_are_offered_in_tags_unless_already_set() {
+fn realm_and_id_tag_keys_are_offered_unless_the_map_already_has_them() {
+    // Each case is the value of a queue's `tags` argument.
     for tags in [
         "{ $0 }",
         "{$0}",
@@ -257,7 +258,7 @@ fn tag_keys_are_offered_in_any_map_that_flows_into_tags() {
 }
 
 #[test]
-fn tag_keys_are_not_offered_where_they_would_not_become_tags() {
+fn tag_keys_are_not_offered_where_they_would_have_no_effect() {
     for text in [
         // The cursor isn't in a map.
         "$0",
@@ -450,7 +451,7 @@ fn tag_keys_are_not_offered_where_they_would_not_become_tags() {
 }
 
 #[test]
-fn existing_realms_are_offered_with_the_most_used_first() {
+fn realm_tag_value_is_completed_with_existing_realms_most_used_first() {
     let with_realm = |value: &str| queue(&format!(r#"{{ "{REALM}" = {value} }}"#));
     for value in ["\"$0\"", "\"li$0\"", "\"$0", "\"de$0v\"", "$0"] {
         assert_eq!(
@@ -493,8 +494,7 @@ fn existing_realms_are_offered_with_the_most_used_first() {
         "#}),
         [""; 0]
     );
-    // Once the queue is in the state, the realm being typed would count as used. It is left out
-    // unless another stack uses it too, and then this stack adds to its count.
+    // Once the queue is in the state, its own realm tag counts as a use of that realm.
     let instance = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
     let applied = |value: &str| {
         let text = with_realm(value);
@@ -504,12 +504,14 @@ fn existing_realms_are_offered_with_the_most_used_first() {
             #- a/main.tf
             {text}"}
     };
+    // The half-typed `deve` isn't offered, because no other stack uses it.
     assert_eq!(offered_names(&applied("\"deve$0\"")), ["live", "dev"]);
+    // `dev` now has two uses, so it no longer ranks behind `live`.
     assert_eq!(offered_names(&applied("\"dev$0\"")), ["dev", "live"]);
 }
 
 #[test]
-fn null_opt_out_is_offered_as_the_value_of_the_id_tag() {
+fn id_tag_value_is_completed_with_null_to_opt_out_of_duplicate_checks() {
     // Setting the ID tag to `"null"` excludes a resource from duplicate and dependency detection.
     let id = |value: &str| format!(r#"{{ "{ID}" = {value} }}"#);
     for value in ["\"$0\"", "\"nu$0", "$0", "nu$0"] {
@@ -578,11 +580,13 @@ fn every_prefix_of_a_tag_is_completed_even_with_unclosed_quotes_and_brackets() {
                     offered.iter().any(|label| label == REALM),
                     "{text}: {offered:?}"
                 );
-                // The ID key is a prefix of the realm key, so both match until it is exceeded.
+                // The ID tag's key is a prefix of the realm tag's, so both are offered until the
+                // typed text is longer than the ID tag's key.
                 let count = if length > ID.len() { 1 } else { 2 };
                 assert_eq!(offered.len(), count, "{text}");
             }
         }
+        // With the key complete, type the value `live` one letter at a time.
         for (value, after) in ["", "l", "li", "liv"].iter().zip(after) {
             let text = format!("{before}\"{REALM}\" = \"{value}$0{after}");
             assert_eq!(offered_names(&text), ["live", "dev"], "{text}");

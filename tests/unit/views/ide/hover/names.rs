@@ -1,7 +1,9 @@
-//! Tests for hovering over a name in the code to see its value, without revealing secrets.
+//! Tests for hovering over a variable, local, argument or output to see its value, without
+//! revealing secrets.
 //!
 //! A hover has a line per value, such as `"dev" in a`, where `a` is the stack. An instance key may
 //! follow, as in `in a ["x"]`, and `${…}` stands for an unknown part of a string.
+//! `[LABEL](PATH:LINE)` is a link to the code.
 //!
 //! In a fixture, `#- PATH` starts a file. Every secret is `hunter2`, and `x_y` is an arbitrary
 //! resource type. An empty `.terraform.lock.hcl` marks its directory as a stack.
@@ -20,10 +22,10 @@ fn hover(text: &str, at: &str) -> String {
         .replace("  \n", "\n")
 }
 
-/// Checks pairs of a snippet to hover over and a string that the hover must contain. An empty
-/// string expects no hover at all.
+/// Checks `(at, fragment)` pairs: with the cursor just before the first occurrence of `at` in
+/// `text`, the hover must contain `fragment`. An empty fragment expects no hover at all.
 #[track_caller]
-fn check(text: &str, expected: &[(&str, &str)]) {
+fn assert_hovers_contain(text: &str, expected: &[(&str, &str)]) {
     let mut wrong = Vec::new();
     for (at, fragment) in expected {
         let hover = hover(text, at);
@@ -59,7 +61,7 @@ fn assert_hides_secret(text: &str) {
 }
 
 #[test]
-fn hover_in_a_shared_module_lists_each_distinct_value() {
+fn hover_on_a_local_in_a_shared_module_lists_its_value_in_each_calling_stack() {
     let mut text = String::from(indoc! {r#"
         #- m/main.tf
         variable "stage" {}
@@ -93,7 +95,7 @@ fn hover_in_a_shared_module_lists_each_distinct_value() {
         "shop-qa" in d, from [the default of env](d/main.tf:1); a pipeline may override env
         "shop-${…}" in e: [var.env](e/main.tf:1) has no default and isn't set in a .tfvars file or gantrycd.hcl"#};
     assert_eq!(hover(&text, "bucket"), expected);
-    check(
+    assert_hovers_contain(
         &text,
         &[
             ("\"stage\"", "var.stage\n\"dev\" in a and 1 more"),
@@ -107,7 +109,7 @@ fn hover_in_a_shared_module_lists_each_distinct_value() {
 }
 
 #[test]
-fn hover_shows_the_value_for_each_instance() {
+fn hover_on_an_argument_shows_its_value_for_each_resource_instance() {
     let text = indoc! {r#"
         #- a/main.tf
         locals { size = 1 }
@@ -136,7 +138,7 @@ fn hover_shows_the_value_for_each_instance() {
         locals { size = 2 }
         resource "x_y" "a" { replaced = 2 }
     "#};
-    check(
+    assert_hovers_contain(
         text,
         &[
             (
@@ -174,7 +176,8 @@ fn hover_shows_the_value_for_each_instance() {
 #[test]
 fn no_hover_reveals_a_secret() {
     // The secrets are recognizable by `sensitive`, by `ephemeral`, by a name such as `password`, or
-    // by their content. The locals `a` to `e` derive other values from them.
+    // by their content. The locals `a` to `e` derive other values from them, and the two Terragrunt
+    // units pass them to the sensitive variable `hidden`.
     let text = indoc! {r#"
         #- a/main.tf
         variable "marked" {
@@ -226,11 +229,12 @@ fn no_hover_reveals_a_secret() {
         inputs = { hidden = local.plain, url = "${local.plain}@${get_env("HOST")}" }
     "#};
     assert_hides_secret(text);
-    check(
+    assert_hovers_contain(
         text,
         &[
             // The name of a secret isn't secret, and neither is the rest of an object.
             ("secret_name", "\"visible\" in a"),
+            // A hidden value is shown as the word `sensitive`.
             ("\"brief", "sensitive in a"),
             (
                 "\"users",
@@ -249,6 +253,7 @@ fn long_value_is_truncated_and_markdown_in_it_is_escaped() {
         ))
         .unwrap()
     };
+    // The value is shown as inline code, so its backtick and image syntax have no effect.
     assert!(hover(r#""`\n![x](y)""#).contains(r#"`` "`\n![x](y)" `` in"#));
     // The value is cut after 200 characters, including its opening quote.
     let long = hover(&format!("\"{}\"", "é".repeat(500)));
@@ -271,10 +276,12 @@ fn long_values_are_abbreviated_to_the_parts_that_differ() {
     "#};
     let long = "x".repeat(300);
     let text = text.replace("LONG", &long);
-    check(
+    assert_hovers_contain(
         &text,
         &[
+            // Only `b.size` differs between the two instances, so the rest becomes `…`.
             ("map", "\n{ b = { size = 1, … }, … } in a [1]"),
+            // The long string is shortened, but the number that differs stays visible.
             ("list", r#"xx", 1] in a [1]"#),
         ],
     );
@@ -303,7 +310,7 @@ fn hover_explains_why_a_value_is_unknown_or_uncertain() {
         locals { user = lower(get_env("USER")) }
         #- m/main.tf
     "#};
-    check(
+    assert_hovers_contain(
         text,
         &[
             (
@@ -321,7 +328,7 @@ fn hover_explains_why_a_value_is_unknown_or_uncertain() {
 }
 
 #[test]
-fn hover_in_terragrunt_files_shows_the_value_for_each_unit() {
+fn hover_in_terragrunt_files_shows_local_values_and_dependency_outputs() {
     let text = indoc! {r#"
         #- env.hcl
         locals { stage = "prod" }
@@ -345,7 +352,7 @@ fn hover_in_terragrunt_files_shows_the_value_for_each_unit() {
         dependency "net" { config_path = "../net" }
         inputs = { a = dependency.net.outputs.id }
     "#};
-    check(
+    assert_hovers_contain(
         text,
         &[
             ("stage", "\"prod\" in app and 1 more"),
@@ -365,7 +372,7 @@ fn hover_in_terragrunt_files_shows_the_value_for_each_unit() {
 }
 
 #[test]
-fn hover_names_the_objects_behind_references_and_outputs() {
+fn hover_on_a_reference_or_output_shows_the_cloud_object_that_it_refers_to() {
     let text = indoc! {r#"
         #- m/main.tf
         resource "aws_iam_role" "ci" {}
@@ -390,16 +397,19 @@ fn hover_names_the_objects_behind_references_and_outputs() {
         locals { a = data.terraform_remote_state.a.outputs.role }
     "#};
     let arn = "arn:aws:iam::111122223333:role/ci";
-    check(
+    assert_hovers_contain(
         text,
         &[
+            // In the module, on `aws_iam_role.ci.arn`.
             ("ci.arn", arn),
             (
                 "module \"m",
                 r#"In stack a: module.m["x"], managing 1 known object"#,
             ),
+            // In stack `a`, on the value and the header of `output "role"`.
             ("module.m", arn),
             ("output \"role", "Read by [stack b](b/main.tf:5)"),
+            // In stack `b`, on the remote state's `outputs.role`.
             (
                 "role }",
                 "Output [role](a/main.tf:5) in [stack a](a/main.tf:1): For deployments\n\
@@ -468,10 +478,10 @@ const NETWORK: &str = indoc! {r#"
 "#};
 
 #[test]
-fn id_from_state_is_shown_in_the_owning_stack_and_in_its_readers() {
+fn hover_shows_a_vpc_id_from_state_in_its_own_stack_and_in_downstream_stacks() {
     let id = "\"vpc-0123456789abcdef0\"";
     let recorded = format!("{id} in net; taken from the state");
-    check(
+    assert_hovers_contain(
         NETWORK,
         &[
             ("output \"vpc", &recorded),
@@ -558,7 +568,7 @@ fn value_that_flows_into_a_sensitive_variable_is_hidden_where_it_is_defined() {
         inputs = { plain = { word = local.text, size = "medium" } }
     "#};
     assert_hides_secret(text);
-    check(
+    assert_hovers_contain(
         text,
         &[
             // The values around the secrets stay visible.
@@ -610,6 +620,7 @@ fn hover_hides_values_that_flow_into_an_argument_the_provider_marks_sensitive() 
         resource "aws_ssm_parameter" "p" { value = var.text }
     "#};
     assert_hides_secret(text);
-    // `var.stage` also reaches a parameter, but a bucket name built from it stays visible.
-    check(text, &[("bucket =", "shop-dev"), ("copy", "sensitive")]);
+    // `var.stage` is also passed to an SSM parameter's `value`, but the bucket name that is built
+    // from it stays visible.
+    assert_hovers_contain(text, &[("bucket =", "shop-dev"), ("copy", "sensitive")]);
 }

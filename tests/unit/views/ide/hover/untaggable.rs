@@ -7,7 +7,7 @@ use gantrycd_support::fixture::hover;
 use indoc::indoc;
 
 #[test]
-fn hover_explains_why_the_tag_has_no_effect() {
+fn hover_explains_that_an_identity_tag_has_no_effect_on_an_untaggable_type() {
     let in_map = indoc! {r#"
         #- main.tf
         resource "aws_kms_alias" "a" {
@@ -36,7 +36,7 @@ fn hover_explains_why_the_tag_has_no_effect() {
 }
 
 #[test]
-fn tag_shared_with_a_taggable_resource_is_described_as_effective() {
+fn identity_tag_is_not_called_ineffective_if_a_taggable_resource_also_uses_it() {
     // The alias can't have tags, but the queue can.
     let text = indoc! {r#"
         #- main.tf

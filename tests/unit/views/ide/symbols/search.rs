@@ -1,7 +1,9 @@
 //! Tests the optimized workspace symbol search by comparing it with a naive implementation.
 //!
 //! The search looks for the query in each resource's address, ID and realm (a tag that tells apart
-//! objects with equal IDs). Results are ordered by the kind of match, then by the field's length.
+//! objects with equal IDs). Results are ordered by the kind of match, then by the length of the
+//! matching field. From best to worst, the query is the whole ID, the whole address, the start of a
+//! field, the start of a word in it, or any other substring.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_support::fixture::Fixture;
@@ -58,10 +60,12 @@ fn search_returns_the_same_results_as_a_naive_scan() {
 /// [`MAX_SYMBOLS`] resources.
 fn naive_scan(snapshot: &Snapshot, query: &str) -> Vec<SearchHit> {
     let mut all = Vec::new();
+    // Visit every stack, evaluating it if necessary.
     for (stack, stack_data) in snapshot.stacks.plan_all().enumerate() {
         // A row is a resource instance in the state.
         for (row, resolved) in stack_data.rows.unpack_all().iter_enumerated() {
             let address = stack_data.address(row).to_string();
+            // The instance's ID and realm according to the state.
             let identity = resolved.recorded_claim().unwrap();
             let realm = identity.realm.as_ref().map_or("", |it| it.as_str());
             // Each field, with the kind of match that results if it equals the query.

@@ -1,11 +1,14 @@
 //! Builds configurations for a resource type from its schema, using made-up argument values.
 //!
-//! The probe has the real provider plan these configurations, to learn which arguments force
-//! replacement. A *trial* plans one change of an argument from one value to another. *Hints* come
-//! from `hints.json`, and include *seeds*: extra arguments without which a type can't be planned.
+//! The probe learns which arguments force replacement by having the real provider plan these
+//! configurations. Each *trial* changes one argument from one value to another.
 //!
-//! Arguments and blocks are identified by dotted paths without indexes, such as `rule.type`. A
-//! `block` parameter is such a path, and is empty for the resource's top level.
+//! `hints.json` supplies what the schema doesn't say (*hints*), such as valid values and *seeds*. A
+//! seed is a set of extra arguments without which the provider can't plan a type.
+//!
+//! Arguments and blocks are identified by dotted paths without indexes, such as `rule.type`.
+//! Wherever a function takes `block: &str`, it is the path of a nested block, or empty for the
+//! resource's top level.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -25,6 +28,7 @@ pub const TEXTS: [&str; 2] = ["alpha1", "bravo2"];
 #[derive(Clone)]
 pub struct Argument {
     pub path: String,
+    /// A string, number or boolean, or a list of one of those.
     pub kind: Kind,
     pub is_required: bool,
     pub is_computed: bool,
@@ -68,7 +72,9 @@ fn wrap(kind: Kind, element: Json) -> Json {
 pub struct Configs<'a> {
     pub type_name: &'a str,
     pub schema: &'a Block,
+    /// All of `hints.json`.
     pub hints: &'a Hints,
+    /// The part of `hints.json` that is about this type.
     pub type_hints: TypeHints,
     /// What validation errors have revealed about each argument's allowed values, by path.
     constraints: BTreeMap<String, Constraint>,
@@ -152,8 +158,9 @@ impl<'a> Configs<'a> {
         elements.into_iter().map(|it| wrap(kind, it)).collect()
     }
 
-    /// Learns an argument's allowed values from a validation error about `block`. Returns whether
-    /// it learned anything new.
+    /// Records the allowed values or format that a validation error demands for an argument, so
+    /// that later configurations satisfy it. `block` is the block being probed. Returns whether the
+    /// constraint is new.
     pub fn read_demand(&mut self, block: &str, error: &Diagnostic) -> bool {
         let text = error.text();
         let paths = paths_in_error(block, error);
@@ -301,7 +308,8 @@ fn parse_constraint(error: &str, scalar: Scalar) -> Option<Constraint> {
             Scalar::Number => (items.iter().flat_map(|it| it.parse()).collect(), json!(99)),
             Scalar::Switch => return None,
         };
-        // A trial needs two values. Most types will plan a value even if it isn't allowed.
+        // A trial needs two values, so make up a second one. Most types will plan a value even if
+        // it isn't allowed.
         if values.len() == 1 {
             values.push(fallback);
         }

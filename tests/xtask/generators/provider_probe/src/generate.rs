@@ -32,7 +32,8 @@ pub struct Answer {
 /// is the cache directory.
 pub fn generate(name: &str, programs: &Path, answers: &Path) -> Result<String> {
     let hints = Hints::read()?;
-    // The lists are files in `.ci` that pin the current and the previous major version.
+    // `versions` and the other names are files in `.ci` that pin provider versions. We probe the
+    // current version, and take the defaults of the previous major version into account.
     let package = Package::find(programs, name, &["versions", "provider-versions"])?;
     let previous = Package::find(programs, name, &["previous-provider-versions"])?;
     let answers = answers.join(format!("{name}-{}", package.version));
@@ -101,8 +102,8 @@ pub fn check_hints(provider: &Provider, hints: &Hints) -> Result<()> {
     Ok(())
 }
 
-/// Fails if a type that gantrycd-ls has rules for, in `types.json`, couldn't be probed and its
-/// hints don't say why.
+/// Fails if an important type couldn't be probed and its hints don't say why. A type is important
+/// if it is listed in `types.json`, which holds gantrycd-ls's rules for identifying objects.
 pub fn check_unanswered(provider: &str, unanswered: &[&str], hints: &Hints) -> Result<()> {
     let rules = fs::read(table::path(provider).with_file_name("types.json"))?;
     let rules: Json = serde_json::from_slice(&rules)?;

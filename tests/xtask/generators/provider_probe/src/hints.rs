@@ -27,16 +27,20 @@ pub type Seed = Map<String, Json>;
 pub struct Hints {
     /// Values to try for string arguments. The first matching rule wins.
     pub samples: Vec<Samples>,
-    /// Pairs of strings to try, in case the provider suppresses the difference between them.
+    /// Pairs of strings that a provider may treat as equal, such as the versions `5.7.38` and
+    /// `5.7`. Trials try them to see whether the difference is ignored.
     pub spellings: Vec<Spelling>,
-    /// Flags, such as `ignorable` or `computed`, to give to arguments in `replaces.json` even
-    /// though no trial shows them. The key is the flag's name.
+    /// Flags to add to arguments in `replaces.json` even though no trial shows them, by flag name.
+    /// For example, `computed` means that the provider chooses the value if the argument is
+    /// omitted.
     pub traits: BTreeMap<String, Vec<Exception>>,
     /// Behavior changes in provider versions that we can't install, and therefore can't probe.
     pub releases: Vec<Release>,
+    /// The arguments to leave out of `replaces.json` because they may hold a secret.
     pub secrets: Secrets,
-    /// The arguments for which a rule in `src/identity/providers` may disagree with the real
-    /// provider about replacement, without failing `provider-probe --keys`.
+    /// Accepted mismatches for `provider-probe --keys`. That command checks that our rules in
+    /// `src/identity/providers` agree with the real provider on whether renaming an object replaces
+    /// it.
     pub keys: Vec<Exception>,
     /// The hints for individual resource types, by type name.
     pub types: BTreeMap<String, TypeHints>,
@@ -93,7 +97,7 @@ pub struct Exception {
     _reason: String,
 }
 
-/// The effect of changing the matching arguments, starting with a given provider version.
+/// Says whether changing the matching arguments forces replacement, from provider `version` on.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Release {

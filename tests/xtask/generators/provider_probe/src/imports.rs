@@ -2,9 +2,10 @@
 //! state. The next apply sees such an *unread* argument as changed, and may replace the object or
 //! overwrite a secret or data.
 //!
-//! The evidence comes from the provider's source code and acceptance tests, from recordings of real
-//! imports and from `import_hints.json`. The real provider then plans each case to show its effect.
-//! The file has one [`Line`] per resource type.
+//! To find these arguments, we read the provider's source code and acceptance tests, recordings of
+//! real imports, and the manual corrections in `import_hints.json`. For each suspect, the real
+//! provider then plans the first apply after an import, to show the effect. The result has one
+//! entry, a [`Line`], per resource type.
 
 mod acceptance;
 mod checkout;
@@ -48,8 +49,9 @@ pub fn path(provider: &str) -> PathBuf {
 ///
 /// `programs` is the directory of installed providers, and `sources` holds their Git checkouts.
 pub fn generate(name: &str, programs: &Path, sources: &Path) -> Result<String> {
+    // `hints` helps to build configurations that the provider can plan.
     let (hints, import_hints) = (Hints::read()?, ImportHints::read()?);
-    // The lists are files in `.ci` that pin the provider's version.
+    // `versions` and `provider-versions` are files in `.ci` that pin the provider's version.
     let package = Package::find(programs, name, &["versions", "provider-versions"])?;
     let root = sources.join(format!("terraform-provider-{name}"));
     let checkout = Checkout::read(&root).with_context(|| format!("cannot read {root:?}"))?;
@@ -59,6 +61,7 @@ pub fn generate(name: &str, programs: &Path, sources: &Path) -> Result<String> {
         eprintln!("{root:?} has the version {version}, so its source alone proves nothing");
     }
     let recorded_imports: BTreeMap<String, Runs> = read_json(&crate::in_repository(RECORDING))?;
+    // `replaces.json`, which lists the arguments that force replacement.
     let replaces_table: Json = read_json(&table::path(name))?;
 
     let mut provider = Provider::start(package.clone())?;

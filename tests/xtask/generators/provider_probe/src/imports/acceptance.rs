@@ -1,8 +1,9 @@
 //! Finds out which arguments a provider's acceptance tests verify or skip after an import. Those
 //! tests import real objects and compare the result with the state from creating them.
 //!
-//! A skipped argument suggests that `terraform import` doesn't read it. The Go source is searched
-//! as text, for steps like these, which verify what `testAccConfig` sets except for `password`:
+//! A skipped argument suggests that `terraform import` doesn't read it. We search the Go source as
+//! text for steps like the two below. The first creates a database, and the second imports it and
+//! verifies every argument except `password`:
 //!
 //! ```go
 //! {
@@ -90,6 +91,7 @@ fn find_imports(package: &GoPackage, test: &Function, step: &str) -> Vec<(String
     let mut imports = Vec::new();
     // Azure's tests call `data.ImportStep` with the paths to skip.
     if let Some((_, rest)) = test.text.split_once("BuildTestData(") {
+        // The first two string arguments of `BuildTestData` are the resource's type and name.
         let address = Vec::from_iter(go::literals(rest).take(2)).join(".");
         for call in step.split("\tdata.ImportStep(").skip(1) {
             let list = call.split(')').next().unwrap_or_default();

@@ -59,8 +59,11 @@ pub struct Evidence<'a> {
     pub type_name: &'a str,
     pub schema: &'a Block,
     pub hints: &'a ImportHints,
+    /// The type's recorded imports, if there are any.
     pub runs: Option<&'a Runs>,
+    /// What the provider's Go code sets during an import.
     pub code: Option<&'a ImportCode>,
+    /// The arguments that the provider's acceptance tests verify or skip after an import.
     pub tests: Option<&'a ImportTests>,
     /// Whether the source checkout is at the pinned provider version.
     pub is_current: bool,
@@ -151,12 +154,16 @@ impl Evidence<'_> {
             .attribute(path)
             .is_some_and(|it| it.is_sensitive);
         match reading {
+            // The code copies the value from the prior state, which is empty during an import.
             Reading::Copied => true,
+            // The code seems not to read it. Trust that unless a test verifies it and none skips it.
             Reading::Never | Reading::Constant(_) => is_skipped || !is_verified,
+            // The code is inconclusive, so suspect skipped arguments and unverified secrets.
             Reading::Mixed | Reading::Unclear => is_skipped || is_secret && !is_verified,
             // Google's generated tests skip every reference to another object, so a skip only means
             // something for a secret.
             Reading::Read if self.type_name.starts_with("google_") => is_skipped && is_secret,
+            // The code sets the value, so only a test that skips it can raise a doubt.
             Reading::Read => is_skipped && (is_secret || !is_verified),
         }
     }
@@ -172,7 +179,7 @@ impl Evidence<'_> {
             !matches!(reading, Reading::Read | Reading::Mixed | Reading::Unclear);
         let is_version = self.is_write_only_version(path);
         let is_certain = if let Some(hint) = hint {
-            // A hint is conclusive unless it sets `may`.
+            // A hint is conclusive unless its `may` flag says that the damage is only possible.
             !hint.may
         } else if is_version {
             // The version number only exists in the configuration, so no import can read it.
@@ -191,6 +198,7 @@ impl Evidence<'_> {
         if hint.is_none() && hints::has_match(&self.hints.harmless, self.type_name, path) {
             return None;
         }
+        // Work out what the state contains after the import. Null means that the value is missing.
         let recorded = match (hint, harmful_run, &reading) {
             (Some(hint), ..) if !hint.recorded.is_null() => hint.recorded.clone(),
             (_, Some(run), _) if run.imported.is_boolean() => run.imported.clone(),
