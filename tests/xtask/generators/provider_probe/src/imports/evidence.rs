@@ -156,7 +156,7 @@ impl Evidence<'_> {
         match reading {
             // The code copies the value from the prior state, which is empty during an import.
             Reading::Copied => true,
-            // The code seems not to read it. Trust that unless a test verifies it and none skips it.
+            // The code seems not to read it. Trust that unless the tests always verify it.
             Reading::Never | Reading::Constant(_) => is_skipped || !is_verified,
             // The code is inconclusive, so suspect skipped arguments and unverified secrets.
             Reading::Mixed | Reading::Unclear => is_skipped || is_secret && !is_verified,
