@@ -103,7 +103,7 @@ editor.run(function()
   local lines = table.concat(vim.api.nvim_buf_get_lines(0, 0, -1, false), '\n')
   editor.equal(lines:find('# gantrycd:resource-identity: ignore=true', 1, true) ~= nil, true, 'the comment')
   vim.cmd.GantrycdIgnoreAll()
-  editor.equal(messages[3], 'gantrycd: found no resource to ignore in this file', 'the message')
+  editor.becomes(function() return messages[3] end, 'gantrycd: found no resource to ignore in this file', 'the message')
 
   -- A killed server can be restarted.
   local first = editor.processes()[1]
