@@ -400,7 +400,7 @@ fn a_corrupt_or_unavailable_cache_does_not_change_the_report() {
 
 #[cfg(unix)]
 #[test]
-fn cache_file_is_readable_only_by_its_owner_and_omits_recently_modified_state() {
+fn cache_between_check_runs_is_private_and_waits_for_a_state_file_to_stop_changing() {
     use std::os::unix::fs::MetadataExt as _;
 
     let workspace = Workspace::new();

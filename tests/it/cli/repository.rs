@@ -77,7 +77,7 @@ fn a_variable_file_encrypted_by_sops_is_not_a_syntax_error() {
 }
 
 #[test]
-fn check_and_status_report_missing_state_and_git_crypt_files() {
+fn check_and_status_report_that_files_are_encrypted_and_that_state_is_missing() {
     let workspace = Example::empty();
     workspace.write("a/main.tf", RESOURCE);
     // This is how a file encrypted by git-crypt starts.

@@ -1,8 +1,10 @@
-//! Tests for moves between stacks that can only be recognized from the base revision's source,
-//! because the resource was renamed, its name has a new prefix, or its stack was deleted. In most
-//! tests, a block moves from stack `shop` to stack `orders`. That is reported as `unfinished-move`
-//! until `finish-move` has written the `import` and `removed` blocks. A *merge* is a move that also
-//! deletes the source stack.
+//! Tests for recognizing that a resource moved to another stack when its two blocks don't spell out
+//! the same ID. The cloud may generate the ID (a KMS key, a Cognito user pool), the block may have
+//! been renamed or edited, or the source stack may have been deleted, which we call a *merge*.
+//!
+//! In most tests, a block moves from stack `shop` to stack `orders`. That is reported as
+//! `unfinished-move` until `finish-move` has written the `import` and `removed` blocks. One test
+//! covers the other cause of that finding: an import that would replace its object.
 //!
 //! Every stack is in the AWS account `111122223333`, which is set in its `setup.tf`. `TOPIC`
 //! declares an unrelated SNS topic. `new_findings` runs `check --since=HEAD`, and lists its
@@ -29,7 +31,7 @@ const IN_DESTINATION: &str = "warning unfinished-move orders";
 /// The findings for a move, in the destination and in the source stack.
 const UNFINISHED_MOVE: [&str; 2] = [IN_DESTINATION, "warning unfinished-move shop"];
 
-/// Returns the state entry for a KMS key.
+/// Returns the state entry for a KMS key: its address and its attributes.
 fn key_in_state(address: &'static str, id: &str) -> (&'static str, Value) {
     let arn = format!("arn:aws:kms:eu-west-1:111122223333:key/{id}");
     (address, json!({ "arn": arn, "id": id }))
@@ -138,7 +140,8 @@ fn finish_move_refuses_a_table_whose_name_changes_in_the_new_stack() {
     );
     assert_eq!(repository.read("orders/pasted.tf"), TABLE);
 
-    // Restoring the name `shop-orders` lets the move finish.
+    // Restoring the name `shop-orders` lets the move finish. The block now matches the table in the
+    // cached state, so `--since` isn't needed.
     repository.edit("orders/pasted.tf", "${local.prefix}", "shop");
     assert_eq!(repository.run("finish-move --write").code, Some(0));
     assert_eq!(repository.run("check --since=HEAD").code, Some(0));
@@ -187,9 +190,10 @@ fn finish_move_writes_the_imports_for_merged_stacks_from_cached_state() {
     );
     repository.delete_directory("shop");
     assert_eq!(repository.run("check --since=HEAD").code, Some(1));
+    // The blocks kept their addresses, so the cached state identifies them without `--since`.
     let finished = repository.run("finish-move --write");
     assert_eq!(finished.out.matches("+import {").count(), 2, "{finished:?}");
-    assert!(!finished.out.contains("removed"));
+    assert!(!finished.out.contains("removed"), "{finished:?}");
 
     // The deleted stack has no code to put a `removed` block in, so the advice is to drop its
     // cached state instead.
@@ -216,7 +220,8 @@ fn new_import_that_would_replace_the_object_is_reported_without_state() {
     "#};
     // An import can't read `snapshot_identifier`, so the apply would see it as new and replace the
     // cluster.
-    let repository = cut_and_paste("", database);
+    let repository = Repository::new(&[("orders", TOPIC)]);
+    repository.write("orders/database.tf", database);
     assert_eq!(repository.new_findings(), [IN_DESTINATION]);
     // Without `--since` or state, the import may have been applied long ago.
     repository.commit();
@@ -265,11 +270,10 @@ fn random_password_is_treated_as_moved_only_if_the_resource_using_it_moves_too()
         "#},
     );
     assert_eq!(repository.new_findings(), UNFINISHED_MOVE);
+    // `finish-move` refuses, because an `import` block would put the password in the source code.
     let refused = repository.run("finish-move --since=HEAD");
-    assert!(
-        refused.err.contains("`module.m.random_password.this`: "),
-        "{refused:?}"
-    );
+    let reason = "`module.m.random_password.this`: the import ID is the secret itself";
+    assert!(refused.err.contains(reason), "{refused:?}");
 }
 
 #[test]
@@ -404,7 +408,9 @@ fn cognito_user_pool_pasted_into_another_stack_is_a_move_unless_the_pool_name_ch
           name = "customers"
         }
     "#};
+    // The pool's ID is generated, so its name is what shows that it's the same pool.
     assert_eq!(cut_and_paste(pool, pool).new_findings(), UNFINISHED_MOVE);
+    // With another name, one pool is deleted and an unrelated one added, which is at most a note.
     let findings = cut_and_paste(pool, &pool.replace("customers", "staff")).new_findings();
     assert!(
         findings.iter().all(|it| it.starts_with("information")),

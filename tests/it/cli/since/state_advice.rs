@@ -62,7 +62,7 @@ fn deleted_and_added_stack_are_treated_as_a_move_only_if_their_cloud_object_name
 }
 
 #[test]
-fn copying_state_is_not_advised_for_another_account_or_other_credentials() {
+fn copying_state_is_not_advised_if_a_renamed_stack_may_now_use_another_account() {
     let repository = replace_directory(TOPIC, TOPIC);
     // In another account it's a different topic, so nothing has moved.
     repository.edit("new/setup.tf", "111122223333", "444455556666");

@@ -1,5 +1,5 @@
 //! Tests for tracking where values come from, for partially unknown values, and for evaluation
-//! limits. Each test defines some [`Locals`] and evaluates them. Any `var.…` is unknown.
+//! limits. Expressions are evaluated in a test scope, [`Locals`], where any `var.…` is unknown.
 //!
 //! The values themselves are compared with Terraform's in `tests/real/tools/terraform/expressions`.
 
@@ -14,7 +14,7 @@ use gantrycd_language::eval::value::{KeyLookup, Value, ValueData};
 use gantrycd_language::eval::{Budget, evaluate};
 use gantrycd_language::syntax::{Expression, HclFile, parse_expression};
 use gantrycd_support::process::thread_clock;
-use indoc::indoc;
+use indoc::{formatdoc, indoc};
 
 /// An evaluation scope in which each top-level attribute of a file is available as `local.NAME`.
 struct Locals {
@@ -46,6 +46,11 @@ impl Locals {
         }
     }
 
+    /// Reads the locals in `shared`, and adds `expression` as the local `result`.
+    fn with_result(shared: &str, expression: &str) -> Self {
+        Self::read(&format!("{shared}result = {expression}\n"))
+    }
+
     fn get(&self, name: &str) -> Value {
         evaluate(&self.expressions[name], self, &self.path)
     }
@@ -58,17 +63,15 @@ impl Locals {
         evaluate(&can, self, &self.path).as_bool() == Some(false)
     }
 
-    /// Returns the source text that a value came from, the references it passed through, and
-    /// whether it was computed instead of written literally.
-    fn origin(&self, value: &Value) -> (&str, Vec<String>, bool) {
+    fn origin(&self, value: &Value) -> Origin<'_> {
         let origin = value.origin.as_ref().expect("an origin");
         assert_eq!(origin.location.path, self.path);
-        let through = origin.references().map(|it| it.reference.to_string());
-        (
-            &self.text[origin.location.span.range()],
-            through.collect(),
-            origin.is_computed,
-        )
+        let references = origin.references().map(|it| it.reference.to_string());
+        Origin {
+            text: &self.text[origin.location.span.range()],
+            references: references.collect(),
+            is_computed: origin.is_computed,
+        }
     }
 }
 
@@ -107,266 +110,345 @@ fn entry<'a>(value: &'a Value, key: &str) -> &'a Value {
     }
 }
 
+/// The source text that a value came from.
+#[derive(Debug, PartialEq)]
+struct Origin<'a> {
+    text: &'a str,
+    /// The references that lead from the evaluated expression to `text`.
+    references: Vec<String>,
+    is_computed: bool,
+}
+
+/// The origin of a value that is written literally as `text`, and reached through `references`.
+fn literal<'a>(text: &'a str, references: &[&str]) -> Origin<'a> {
+    Origin {
+        text,
+        references: references.iter().map(|&it| it.to_owned()).collect(),
+        is_computed: false,
+    }
+}
+
+/// The origin of a value that the expression `text` computes.
+fn computed(text: &str) -> Origin<'_> {
+    Origin {
+        text,
+        references: Vec::new(),
+        is_computed: true,
+    }
+}
+
+/// The part of an expression's value whose origin is checked.
+enum Part {
+    Whole,
+    Entry(&'static str),
+    Element(usize),
+}
+
 #[test]
 fn values_are_traced_to_the_source_text_they_came_from() {
-    let locals = Locals::read(indoc! {r#"
-        realm  = "alice"
-        empty  = ""
-        number = 12
-        truth  = true
-        text   = "${local.realm}"
-        joined = "${local.realm}-x"
-        same   = (local.realm)
-        tags   = { "team" = "core", realm = local.realm }
+    use Part::{Element, Entry, Whole};
+
+    let shared = indoc! {r#"
+        user   = "alice"
+        list   = ["a", local.user]
+        tags   = { "team" = "core", user = local.user }
         merged = merge(local.tags, { owner = "me" })
-        again  = local.merged
-        list   = ["a", local.realm]
-        null_  = null
-        upper  = upper(local.realm)
-        sum    = 1 + 2
-        choice = true ? local.realm : "other"
-        first  = coalesce(null, "", local.realm)
-        or     = try(local.list[9], local.realm)
-        found  = lookup(local.tags, "team", "none")
-        none   = lookup(local.tags, "nope", "none")
-        map    = tomap({ a = "x", b = 1 })
-        item   = element(local.list, 1)
-        flat   = flatten([["p"], [["q"]]])
-        each   = { for k, v in local.tags : k => v }
-        loud   = { for k, v in local.tags : k => upper(v) }
-        splat  = [{ n = "deep" }][*].n
-        split  = split(",", "u,v")
-        set    = toset(["z", "y", "z"])
-        concat = concat(["a"], local.list)
-        keys   = keys(local.tags)
-        heredoc = <<EOT
-        two
-        lines
-        EOT
-    "#});
-    let local = |name: &str| locals.get(name);
-    // Asserts that a value is the literal `text`, reached through these references.
-    let expect_literal = |value: &Value, text: &str, through: &[&str]| {
-        let through = through.iter().map(|it| (*it).to_owned()).collect();
-        assert_eq!(locals.origin(value), (text, through, false));
-    };
-    // Asserts that a value was computed by the expression `text`.
-    let expect_computed = |value: &Value, text: &str| {
-        assert_eq!(locals.origin(value), (text, Vec::new(), true));
-    };
-    expect_literal(&local("realm"), "alice", &[]);
-    expect_literal(&local("empty"), "\"\"", &[]);
-    expect_literal(&local("number"), "12", &[]);
-    expect_literal(&local("truth"), "true", &[]);
-    expect_literal(&local("null_"), "null", &[]);
-    expect_literal(&local("heredoc"), "two\nlines\n", &[]);
-    // References, and functions that return one of their arguments, preserve the origin.
-    expect_literal(&local("text"), "alice", &["local.realm"]);
-    expect_literal(&local("same"), "alice", &["local.realm"]);
-    expect_literal(&local("choice"), "alice", &["local.realm"]);
-    expect_literal(&local("first"), "alice", &["local.realm"]);
-    expect_literal(&local("or"), "alice", &["local.realm"]);
-    expect_literal(&local("found"), "core", &["local.tags"]);
-    expect_literal(&local("none"), "none", &[]);
-    expect_literal(&local("item"), "alice", &["local.list", "local.realm"]);
-    expect_literal(entry(&local("merged"), "team"), "core", &["local.tags"]);
-    expect_literal(entry(&local("merged"), "owner"), "me", &[]);
-    expect_literal(
-        entry(&local("again"), "realm"),
-        "alice",
-        &["local.merged", "local.tags", "local.realm"],
-    );
-    expect_literal(entry(&local("map"), "b"), "1", &[]);
-    expect_literal(entry(&local("each"), "team"), "core", &["local.tags"]);
-    expect_literal(&local("flat").elements()[1], "q", &[]);
-    expect_literal(&local("splat").elements()[0], "deep", &[]);
-    expect_literal(
-        &local("concat").elements()[2],
-        "alice",
-        &["local.list", "local.realm"],
-    );
+    "#};
+    let alice = || literal("alice", &["local.user"]);
+    let alice_in_list = || literal("alice", &["local.list", "local.user"]);
+    let core = || literal("core", &["local.tags"]);
+    for (expression, part, expected) in [
+        // A literal is its own origin. A string's quotes are left out, unless it's empty.
+        (r#""alice""#, Whole, literal("alice", &[])),
+        (r#""""#, Whole, literal(r#""""#, &[])),
+        ("12", Whole, literal("12", &[])),
+        ("true", Whole, literal("true", &[])),
+        ("null", Whole, literal("null", &[])),
+        (
+            "<<EOT\ntwo\nlines\nEOT",
+            Whole,
+            literal("two\nlines\n", &[]),
+        ),
+        // References, and functions that return one of their arguments, preserve the origin.
+        (r#""${local.user}""#, Whole, alice()),
+        ("(local.user)", Whole, alice()),
+        (r#"true ? local.user : "other""#, Whole, alice()),
+        (r#"coalesce(null, "", local.user)"#, Whole, alice()),
+        ("try(local.list[9], local.user)", Whole, alice()),
+        (r#"lookup(local.tags, "team", "none")"#, Whole, core()),
+        (
+            r#"lookup(local.tags, "nope", "none")"#,
+            Whole,
+            literal("none", &[]),
+        ),
+        ("element(local.list, 1)", Whole, alice_in_list()),
+        // Values keep their origin when they're copied into another collection.
+        (
+            r#"merge(local.tags, { owner = "me" })"#,
+            Entry("team"),
+            core(),
+        ),
+        (
+            r#"merge(local.tags, { owner = "me" })"#,
+            Entry("owner"),
+            literal("me", &[]),
+        ),
+        (
+            "local.merged",
+            Entry("user"),
+            literal("alice", &["local.merged", "local.tags", "local.user"]),
+        ),
+        (
+            r#"tomap({ a = "x", b = 1 })"#,
+            Entry("b"),
+            literal("1", &[]),
+        ),
+        ("{ for k, v in local.tags : k => v }", Entry("team"), core()),
+        (
+            r#"flatten([["p"], [["q"]]])"#,
+            Element(1),
+            literal("q", &[]),
+        ),
+        (r#"[{ n = "deep" }][*].n"#, Element(0), literal("deep", &[])),
+        (r#"concat(["a"], local.list)"#, Element(2), alice_in_list()),
+        // The origin of a computed value is the expression that computes it.
+        (
+            r#""${local.user}-x""#,
+            Whole,
+            computed(r#""${local.user}-x""#),
+        ),
+        ("upper(local.user)", Whole, computed("upper(local.user)")),
+        ("1 + 2", Whole, computed("1 + 2")),
+        (
+            "{ for k, v in local.tags : k => upper(v) }",
+            Entry("team"),
+            computed("upper(v)"),
+        ),
+        (
+            r#"split(",", "u,v")"#,
+            Element(1),
+            computed(r#"split(",", "u,v")"#),
+        ),
+    ] {
+        let locals = Locals::with_result(shared, expression);
+        let result = locals.get("result");
+        let origin = match part {
+            Whole => locals.origin(&result),
+            Entry(key) => locals.origin(entry(&result, key)),
+            Element(index) => locals.origin(&result.elements()[index]),
+        };
+        assert_eq!(origin, expected, "{expression}");
+    }
+
     // The set is sorted to `["y", "z"]`, and its `"z"` comes from the first of the two in the
     // source.
-    let set = local("set");
+    let locals = Locals::read(r#"set = toset(["z", "y", "z"])"#);
+    let set = locals.get("set");
     let origin_of_z = set.elements()[1].origin.as_ref().unwrap();
-    let first_z = locals.text.find("z\"").unwrap();
+    let first_z = locals.text.find('z').unwrap();
     assert_eq!(origin_of_z.location.span.start as usize, first_z);
-    // The origin of a computed value is the whole expression.
-    expect_computed(&local("joined"), "\"${local.realm}-x\"");
-    expect_computed(&local("upper"), "upper(local.realm)");
-    expect_computed(&local("sum"), "1 + 2");
-    expect_computed(entry(&local("loud"), "team"), "upper(v)");
-    expect_computed(&local("split").elements()[1], r#"split(",", "u,v")"#);
-    // Map keys keep their location too.
-    let merged = local("merged");
-    for (key, written) in [("team", "\"team\""), ("realm", "realm"), ("owner", "owner")] {
+
+    // Map keys keep their location too, including any quotes, through both `merge` and `keys`.
+    let locals = Locals::with_result(shared, "keys(local.tags)");
+    let merged = locals.get("merged");
+    for (key, written) in [("team", r#""team""#), ("user", "user"), ("owner", "owner")] {
         let KeyLookup::Entry(entry) = merged.get(key) else {
             panic!("{key}");
         };
-        let place = entry.key_location.as_ref().unwrap();
-        assert_eq!(&locals.text[place.span.range()], written);
+        let location = entry.key_location.as_ref().unwrap();
+        assert_eq!(&locals.text[location.span.range()], written);
     }
-    assert_eq!(locals.origin(&local("keys").elements()[1]).0, "\"team\"");
+    let keys = locals.get("result");
+    assert_eq!(locals.origin(&keys.elements()[0]).text, r#""team""#);
+}
+
+/// What the evaluator knows about a string, or about the one under a key of a map.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Knowledge<'a> {
+    Known(&'a str),
+    /// The value is unknown. In a map, its key certainly exists.
+    UnknownValue,
+    KeyMayExist,
+    KeyAbsent,
+}
+
+impl<'a> Knowledge<'a> {
+    fn of(value: &'a Value) -> Self {
+        value.as_text().map_or(Self::UnknownValue, Self::Known)
+    }
+
+    fn of_key(map: &'a Value, key: &str) -> Self {
+        match map.get(key) {
+            KeyLookup::Entry(entry) => Self::of(&entry.value),
+            KeyLookup::Unknown => Self::KeyMayExist,
+            KeyLookup::Absent => Self::KeyAbsent,
+        }
+    }
 }
 
 #[test]
 fn unknown_map_entry_does_not_make_the_other_entries_unknown() {
-    let locals = Locals::read(indoc! {r#"
-        before   = merge({ a = "1", b = "2" }, var.unknown, { b = "3" })
-        after    = merge(var.unknown, { a = "1" })
-        entry    = { a = "1", b = var.unknown }
-        key      = { a = "0", (var.unknown) = "1", b = "2" }
-        nested   = merge(local.after, { c = { d = "x", e = var.unknown } })
-        either   = var.unknown ? { a = "1", b = "2" } : { a = "1", b = "3", c = "4" }
-        other    = true ? { a = "1", n = 1 } : var.unknown
-        perhaps  = merge({ a = "1", b = "0" }, var.unknown ? { b = "2" } : {})
-        again    = merge(local.perhaps, { b = "3" })
-        for_     = { for k, v in local.after : upper(k) => "${v}!" }
-        map      = tomap(local.after)
-        missing  = local.after.b
-        there    = local.after.a
-        index    = local.after["a"]
-        lookup   = lookup(local.after, "a", "d")
-        default  = lookup(local.after, "b", "d")
-        sure     = lookup(local.other, "b", "d")
-        try_     = try(local.after.a, "x")
-        doubtful = try(local.after.b, "x")
-        fails    = true ? local.other.b : ""
-        length   = length(local.after)
-        equal    = var.unknown ? "same" : "same"
-        list     = [var.unknown, "b"][1]
-        logic    = false && var.unknown
-    "#});
-    // Looks up `key` in the local `name`. The result is the value, `?` if the key exists but its
-    // value is unknown, `absent` if it doesn't exist, or `unknown` if it may or may not exist.
-    let text = |name: &str, key: &str| match locals.get(name).get(key) {
-        KeyLookup::Entry(entry) => entry.value.as_text().unwrap_or("?").to_owned(),
-        KeyLookup::Absent => "absent".into(),
-        KeyLookup::Unknown => "unknown".into(),
+    use Knowledge::{KeyAbsent, KeyMayExist, Known, UnknownValue};
+
+    let shared = indoc! {r#"
+        a_and_unknown_keys = merge(var.unknown, { a = "1" })
+        only_a_and_n       = true ? { a = "1", n = 1 } : var.unknown
+        b_maybe_overridden = merge({ a = "1", b = "0" }, var.unknown ? { b = "2" } : {})
+    "#};
+    let value_of = |expression: &str| Locals::with_result(shared, expression).get("result");
+    let assert_keys = |expression: &str, expected: &[(&str, Knowledge)]| {
+        let map = value_of(expression);
+        for &(key, expected) in expected {
+            assert_eq!(
+                Knowledge::of_key(&map, key),
+                expected,
+                "`{key}` in {expression}"
+            );
+        }
     };
-    for (name, key, found) in [
-        // An unknown map or key may override the entries before it, but not those after it.
-        ("before", "a", "unknown"),
-        ("before", "b", "3"),
-        ("before", "z", "unknown"),
-        ("after", "a", "1"),
-        ("after", "b", "unknown"),
-        ("entry", "a", "1"),
-        ("entry", "b", "?"),
-        ("entry", "c", "absent"),
-        ("key", "a", "unknown"),
-        ("key", "b", "2"),
-        ("nested", "a", "1"),
-        // With an unknown condition, only what both branches agree on is known.
-        ("either", "a", "1"),
-        ("either", "b", "?"),
-        ("either", "c", "unknown"),
-        ("either", "d", "absent"),
-        ("perhaps", "a", "1"),
-        ("perhaps", "b", "unknown"),
-        ("perhaps", "c", "absent"),
-        ("again", "b", "3"),
-        ("again", "c", "absent"),
-        // The unknown branch isn't taken, but its type could still convert the number to a string.
-        ("other", "a", "1"),
-        ("other", "n", "?"),
-        ("other", "z", "absent"),
-        // Known entries survive a `for` expression and a conversion.
-        ("for_", "A", "1!"),
-        ("for_", "B", "unknown"),
-        ("map", "a", "1"),
-    ] {
-        assert_eq!(text(name, key), found, "{name}.{key}");
-    }
-    let nested = locals.get("nested");
-    assert_eq!(entry(entry(&nested, "c"), "d").as_text(), Some("x"));
-    for (name, value) in [
-        // `local.after` has the key `a`, but may or may not have `b`, so no fallback for `b` is
-        // certain. `local.other` certainly lacks `b`.
-        ("missing", None),
-        ("there", Some("1")),
-        ("index", Some("1")),
-        ("lookup", Some("1")),
-        ("default", None),
-        ("sure", Some("d")),
-        ("try_", Some("1")),
-        ("doubtful", None),
+
+    // An unknown value affects only its own entry.
+    assert_keys(
+        r#"{ a = "1", b = var.unknown }"#,
+        &[("a", Known("1")), ("b", UnknownValue), ("c", KeyAbsent)],
+    );
+    // An unknown map or key may override the entries before it, but not those after it. An entry
+    // that may be overridden is treated like one that may not exist.
+    assert_keys(
+        r#"merge({ a = "1", b = "2" }, var.unknown, { b = "3" })"#,
+        &[("a", KeyMayExist), ("b", Known("3")), ("z", KeyMayExist)],
+    );
+    assert_keys(
+        r#"merge(var.unknown, { a = "1" })"#,
+        &[("a", Known("1")), ("b", KeyMayExist)],
+    );
+    assert_keys(
+        r#"{ a = "0", (var.unknown) = "1", b = "2" }"#,
+        &[("a", KeyMayExist), ("b", Known("2"))],
+    );
+    // With an unknown condition, only what both branches agree on is known.
+    assert_keys(
+        r#"var.unknown ? { a = "1", b = "2" } : { a = "1", b = "3", c = "4" }"#,
+        &[
+            ("a", Known("1")),
+            ("b", UnknownValue),
+            ("c", KeyMayExist),
+            ("d", KeyAbsent),
+        ],
+    );
+    assert_keys(
+        r#"merge({ a = "1", b = "0" }, var.unknown ? { b = "2" } : {})"#,
+        &[("a", Known("1")), ("b", KeyMayExist), ("c", KeyAbsent)],
+    );
+    assert_keys(
+        r#"merge(local.b_maybe_overridden, { b = "3" })"#,
+        &[("b", Known("3")), ("c", KeyAbsent)],
+    );
+    // The unknown branch isn't taken, but its type could still convert the number to a string.
+    assert_keys(
+        r#"true ? { a = "1", n = 1 } : var.unknown"#,
+        &[("a", Known("1")), ("n", UnknownValue), ("z", KeyAbsent)],
+    );
+    // Known entries survive a `for` expression, a conversion and a merge with a nested map.
+    assert_keys(
+        r#"{ for k, v in local.a_and_unknown_keys : upper(k) => "${v}!" }"#,
+        &[("A", Known("1!")), ("B", KeyMayExist)],
+    );
+    assert_keys("tomap(local.a_and_unknown_keys)", &[("a", Known("1"))]);
+    let nested =
+        value_of(r#"merge(local.a_and_unknown_keys, { c = { d = "x", e = var.unknown } })"#);
+    assert_eq!(Knowledge::of_key(&nested, "a"), Known("1"));
+    assert_eq!(Knowledge::of_key(entry(&nested, "c"), "d"), Known("x"));
+
+    for (expression, expected) in [
+        // The key `a` certainly exists.
+        ("local.a_and_unknown_keys.a", Known("1")),
+        (r#"local.a_and_unknown_keys["a"]"#, Known("1")),
+        (r#"lookup(local.a_and_unknown_keys, "a", "d")"#, Known("1")),
+        (r#"try(local.a_and_unknown_keys.a, "x")"#, Known("1")),
+        // The key `b` may exist, so a fallback only applies to the map that certainly lacks it.
+        ("local.a_and_unknown_keys.b", UnknownValue),
+        (
+            r#"lookup(local.a_and_unknown_keys, "b", "d")"#,
+            UnknownValue,
+        ),
+        (r#"try(local.a_and_unknown_keys.b, "x")"#, UnknownValue),
+        (r#"lookup(local.only_a_and_n, "b", "d")"#, Known("d")),
         // The unknown value can't affect these results.
-        ("equal", Some("same")),
-        ("list", Some("b")),
+        (r#"var.unknown ? "same" : "same""#, Known("same")),
+        (r#"[var.unknown, "b"][1]"#, Known("b")),
     ] {
-        assert_eq!(locals.get(name).as_text(), value, "{name}");
+        assert_eq!(
+            Knowledge::of(&value_of(expression)),
+            expected,
+            "{expression}"
+        );
     }
+    assert!(matches!(
+        value_of("false && var.unknown").data,
+        ValueData::Bool(false)
+    ));
+    assert!(!value_of("length(local.a_and_unknown_keys)").is_known());
+
     // A key that is certainly missing is an error, whereas one that may exist is only unknown.
-    assert!(locals.fails("fails"));
-    assert!(!locals.fails("missing"));
-    assert!(!locals.get("length").is_known());
-    assert!(matches!(locals.get("logic").data, ValueData::Bool(false)));
+    let fails = |expression: &str| Locals::with_result(shared, expression).fails("result");
+    assert!(fails(r#"true ? local.only_a_and_n.b : """#));
+    assert!(!fails("local.a_and_unknown_keys.b"));
 }
 
 #[test]
 fn values_that_exceed_the_evaluation_limits_are_unknown() {
-    let mut text = String::new();
-    // `a` is a string and `b` a list that each double 40 times. `c` is a long chain of references.
-    text.push_str(indoc! {r#"
-        a0 = "xxxxxxxx"
-        b0 = [1]
-        c0 = "c"
+    let mut text = String::from(indoc! {r#"
+        string0 = "xxxxxxxx"
+        list0   = [1]
+        chain0  = "c"
+        cycle   = { a = local.cycle, b = "x" }
     "#});
+    // `stringN` and `listN` double in size at each step, and `chainN` follows N references.
+    for n in 1..=40 {
+        let previous = n - 1;
+        text += &formatdoc! {r#"
+            string{n} = "${{local.string{previous}}}${{local.string{previous}}}"
+            list{n}   = [local.list{previous}, local.list{previous}]
+        "#};
+    }
     for n in 1..=300 {
-        let before = n - 1;
-        if n <= 40 {
-            text.push_str(&format!(
-                "a{n} = \"${{local.a{before}}}${{local.a{before}}}\"\n"
-            ));
-            text.push_str(&format!("b{n} = [local.b{before}, local.b{before}]\n"));
-        }
-        text.push_str(&format!("c{n} = upper(lower(\"${{local.c{before}}}\"))\n"));
+        text += &format!("chain{n} = upper(lower(\"${{local.chain{}}}\"))\n", n - 1);
     }
-    // A cycle, deeply nested lists, nested calls that are still within the limit, and a very long
-    // sum.
-    text.push_str("circle = { a = local.circle, b = \"x\" }\n");
-    text.push_str(&format!(
-        "deep = {}1{}\n",
-        "[".repeat(10_000),
-        "]".repeat(10_000)
-    ));
-    text.push_str(&format!(
-        "calls = {}\"x\"{}\n",
-        "upper(".repeat(120),
-        ")".repeat(120)
-    ));
-    text.push_str(&format!("sum = 1{}\n", " + 1".repeat(20_000)));
-    // Expressions whose results would be enormous or slow to compute.
-    text.push_str(&format!("power = {}\n", ["1e200"; 41].join(" * ")));
-    text.push_str(
-        indoc! {r#"
+    let locals_with = |expression: &str| Locals::with_result(&text, expression);
 
-            range    = range(1000000000)
-            wide     = format("%1000000000d", 1)
-            product  = setproduct(range(1000), range(1000), range(1000), range(1000))
-            indented = indent(1000000000, "a\nb")
-            huge     = 1e999999999
-            pattern  = regexall("(a{0,900}){0,900}", "aaaa")
-            loops    = [for a in range(1000) : [for b in range(1000) : [for c in range(1000) : a + b + c]]]
-            replaced = replace(local.a12, "x", local.a12)
-            joined   = join(local.a12, [for a in range(1000) : local.a12])
-        "#},
-    );
-    let locals = Locals::read(&text);
     let start = thread_clock();
-    for name in [
-        "a40", "b40", "c300", "sum", "range", "wide", "product", "indented", "power", "huge",
-        "pattern", "loops", "replaced", "joined", "deep",
+    for expression in [
+        // These are too deep or too long.
+        "local.chain300",
+        &format!("{}1{}", "[".repeat(10_000), "]".repeat(10_000)),
+        &format!("1{}", " + 1".repeat(20_000)),
+        // These would be enormous.
+        "local.string40",
+        "local.list40",
+        "range(1000000000)",
+        r#"format("%1000000000d", 1)"#,
+        "setproduct(range(1000), range(1000), range(1000), range(1000))",
+        r#"indent(1000000000, "a\nb")"#,
+        &["1e200"; 41].join(" * "),
+        "1e999999999",
+        r#"replace(local.string12, "x", local.string12)"#,
+        "join(local.string12, [for a in range(1000) : local.string12])",
+        // These would be slow to compute.
+        r#"regexall("(a{0,900}){0,900}", "aaaa")"#,
+        "[for a in range(1000) : [for b in range(1000) : [for c in range(1000) : a + b + c]]]",
     ] {
-        assert!(!locals.get(name).is_wholly_known(), "{name}");
+        // Each case has its own budget, so that it can't pass because an earlier one used it up.
+        let result = locals_with(expression).get("result");
+        assert!(!result.is_wholly_known(), "{expression:.100}");
     }
-    // Those values used up the evaluation budget, so start again with a new one. Moderate
-    // nesting and chains, and the rest of a cyclic map, can be evaluated.
-    let locals = Locals::read(&text);
-    assert_eq!(locals.get("calls").as_text(), Some("X"));
-    assert_eq!(locals.get("c30").as_text(), Some("C"));
-    assert_eq!(entry(&locals.get("circle"), "b").as_text(), Some("x"));
+
+    // Moderate nesting and chains, and the rest of a cyclic map, can be evaluated.
+    let nested_calls = format!(r#"{}"x"{}"#, "upper(".repeat(120), ")".repeat(120));
+    let locals = locals_with(&nested_calls);
+    assert_eq!(locals.get("result").as_text(), Some("X"));
+    assert_eq!(locals.get("chain30").as_text(), Some("C"));
+    assert_eq!(entry(&locals.get("cycle"), "b").as_text(), Some("x"));
     let took = thread_clock() - start;
     assert!(took.as_secs() < 30, "{took:?}");
 }
@@ -401,7 +483,7 @@ fn deeply_nested_expressions_do_not_overflow_the_stack() {
 }
 
 #[test]
-fn local_is_evaluated_once_however_often_it_is_referenced() {
+fn repeatedly_merging_a_cached_local_keeps_all_of_its_entries() {
     let locals = Locals::read(indoc! {r#"
         common = { Team = "core", Env = "prod" }
         tags   = merge(local.common, { Name = "web-${local.common.Env}" })
@@ -409,6 +491,7 @@ fn local_is_evaluated_once_however_often_it_is_referenced() {
     for _ in 0..3 {
         assert_eq!(locals.get("tags").entries().len(), 3);
     }
-    // `local.common` was referenced six times.
+    // Caching is up to the scope, here `Locals`. This confirms that five of the six references to
+    // `local.common` received the cached value.
     assert_eq!(locals.evaluations.get(), 1);
 }

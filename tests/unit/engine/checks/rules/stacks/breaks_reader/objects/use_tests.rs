@@ -2,8 +2,9 @@
 //! the object's ID appears in one of its resources. An expected outcome of `""` means no finding.
 //!
 //! A state has one line per resource: its address, then attributes written as `arn=…`, `.NAME=…`
-//! or, for a list, `.NAME[]=…`. In the fixtures, `#- path` starts a file, `'` stands for `"`, `EC2`
-//! for the start of an EC2 ARN, and `OLD` and `NEW` for the digits of two different IDs.
+//! or, for a list, `.NAME[]=…`. The word `untaggable` leaves out the tag attributes, as for a type
+//! that has no tags. In the fixtures, `#- path` starts a file, `'` stands for `"`, `EC2` for the
+//! start of an EC2 ARN, and `OLD` and `NEW` for the digits of two different IDs.
 
 mod edited_users;
 
@@ -35,8 +36,33 @@ fn expand(text: &str) -> String {
         .replace("NEW", "0bbbbbbbbbbbbbbbb")
 }
 
-/// Returns the stacks `a` and `b`, each given as its state and its configuration. An object that is
-/// only in the state is about to be destroyed.
+/// The contents of a stack's state file and of its `main.tf`.
+struct Stack<'a> {
+    state: &'a str,
+    config: &'a str,
+}
+
+impl<'a> Stack<'a> {
+    /// A stack whose next apply destroys everything in `state`, because no block declares it.
+    fn destroying(state: &'a str) -> Self {
+        Self::with_state(state)
+    }
+
+    fn with_state(state: &'a str) -> Self {
+        Self { state, config: "" }
+    }
+
+    fn and_config(self, config: &'a str) -> Self {
+        Self { config, ..self }
+    }
+}
+
+/// Returns a workspace with the stacks `a` and `b`.
+fn two_stacks(a: Stack, b: Stack) -> Fixture {
+    stacks((a.state, a.config), (b.state, b.config))
+}
+
+/// Like [`two_stacks`], with each stack given as its state and its configuration.
 fn stacks((a_state, a): (&str, &str), (b_state, b): (&str, &str)) -> Fixture {
     Fixture::new(&expand(&formatdoc! {"
         #- a/terraform.tfstate
@@ -132,11 +158,11 @@ fn destroying_a_subnet_is_reported_until_the_consumers_configuration_stops_using
             "",
         ),
     ] {
-        assert_eq!(
-            outcome(&stacks((SUBNET, ""), (SERVER, &b))),
-            expected,
-            "{b}"
+        let fixture = two_stacks(
+            Stack::destroying(SUBNET),
+            Stack::with_state(SERVER).and_config(&b),
         );
+        assert_eq!(outcome(&fixture), expected, "{b}");
     }
 }
 
@@ -159,7 +185,11 @@ fn log_group_that_stops_using_a_destroyed_key_only_needs_to_be_applied_first() {
             resource 'aws_cloudwatch_log_group' 'l' {{
               {body}
             }}"};
-        assert_eq!(outcome(&stacks((key, ""), (logs, &b))), expected, "{body}");
+        let fixture = two_stacks(
+            Stack::destroying(key),
+            Stack::with_state(logs).and_config(&b),
+        );
+        assert_eq!(outcome(&fixture), expected, "{body}");
     }
 }
 
@@ -180,7 +210,11 @@ fn message_names_the_consumers_unknown_argument_without_revealing_the_destroyed_
             "`module.app` is not installed",
         ),
     ] {
-        let found = findings(&stacks((SUBNET, ""), (&instance, &b)));
+        let fixture = two_stacks(
+            Stack::destroying(SUBNET),
+            Stack::with_state(&instance).and_config(&b),
+        );
+        let found = findings(&fixture);
         assert_eq!(titles(&found), USES);
         let notes = found[0].message();
         assert!(
@@ -211,7 +245,11 @@ fn stack_whose_data_source_switches_away_from_a_destroyed_topic_only_needs_to_be
         let b = formatdoc! {"
             data 'aws_sns_topic' 't' {{ name = '{name}' }}
             resource 'aws_cloudwatch_metric_alarm' 'a' {{ alarm_actions = [data.aws_sns_topic.t.arn] }}"};
-        assert_eq!(outcome(&stacks((&topic, ""), (&state, &b))), expected);
+        let fixture = two_stacks(
+            Stack::destroying(&topic),
+            Stack::with_state(&state).and_config(&b),
+        );
+        assert_eq!(outcome(&fixture), expected);
     }
 }
 
@@ -249,14 +287,19 @@ fn consumer_of_a_role_is_reported_only_if_the_roles_arn_may_no_longer_exist() {
             uses,
         ),
     ] {
-        assert_eq!(outcome(&stacks((&role, a), (&task, b))), expected, "{a}");
+        let fixture = two_stacks(
+            Stack::with_state(&role).and_config(a),
+            Stack::with_state(&task).and_config(b),
+        );
+        assert_eq!(outcome(&fixture), expected, "{a}");
     }
     // For a renamed role, the help advises adding the new one before removing the old one.
     let renamed = "resource 'aws_iam_role' 'r' { name = 'other' }";
-    let help = findings(&stacks((&role, renamed), (&task, b)))[0]
-        .text
-        .help
-        .clone();
+    let fixture = two_stacks(
+        Stack::with_state(&role).and_config(renamed),
+        Stack::with_state(&task).and_config(b),
+    );
+    let help = findings(&fixture)[0].text.help.clone();
     assert!(
         help.unwrap()
             .to_phrase()
@@ -283,52 +326,70 @@ fn recreating_a_policy_is_reported_if_a_consumer_blocks_its_deletion() {
     ] {
         let state = format!("{consumer}.u .{attribute}={arn}");
         let b = format!("resource '{consumer}' 'u' {{ {attribute} = '{arn}' }}");
-        let found = outcome(&stacks((&policy, a), (&state, &b)));
+        let fixture = two_stacks(
+            Stack::with_state(&policy).and_config(a),
+            Stack::with_state(&state).and_config(&b),
+        );
+        let found = outcome(&fixture);
         assert_eq!(found, expected, "{a} {consumer}");
     }
 }
 
 #[test]
 fn destroying_a_nat_gateway_without_an_arn_is_reported_if_a_route_uses_its_id() {
+    let gateway = "aws_nat_gateway.n .id=nat-OLD";
     let route = "aws_route.r untaggable .nat_gateway_id=nat-OLD";
     let b = "resource 'aws_route' 'r' { nat_gateway_id = 'nat-OLD' }";
-    let found = outcome(&stacks(("aws_nat_gateway.n .id=nat-OLD", ""), (route, b)));
+    let fixture = two_stacks(
+        Stack::destroying(gateway),
+        Stack::with_state(route).and_config(b),
+    );
+    let found = outcome(&fixture);
     assert_eq!(
         found,
         "warning: The next apply destroys a gateway that stack `b` uses"
     );
-    let kept = (
-        "aws_nat_gateway.n .id=nat-OLD",
-        "resource 'aws_nat_gateway' 'n' {}",
+    let a = "resource 'aws_nat_gateway' 'n' {}";
+    let fixture = two_stacks(
+        Stack::with_state(gateway).and_config(a),
+        Stack::with_state(route).and_config(b),
     );
-    assert_eq!(outcome(&stacks(kept, (route, b))), "");
+    assert_eq!(outcome(&fixture), "");
 }
 
 #[test]
-fn destroying_a_bucket_in_use_is_a_warning_but_destroying_an_ami_in_use_is_only_a_note() {
+fn destroying_an_object_is_a_warning_only_if_its_consumer_needs_it_to_keep_working() {
     let bucket = "aws_s3_bucket.b arn=arn:aws:s3:::logs";
     let b = "resource 'aws_iam_role_policy' 'p' { policy = var.policy }";
     let warning = "warning: The next apply destroys a bucket that stack `b` uses";
-    // A policy that denies access keeps working without the bucket.
+    // A policy that allows access needs the bucket, but one that denies access works without it.
     for (effect, expected) in [("Allow", warning), ("Deny", "")] {
         let policy = format!(
             "aws_iam_role_policy.p untaggable \
              .policy={{'Statement':[{{'Effect':'{effect}','Resource':'arn:aws:s3:::logs/*'}}]}}"
         );
-        assert_eq!(outcome(&stacks((bucket, ""), (&policy, b))), expected);
+        let fixture = two_stacks(
+            Stack::destroying(bucket),
+            Stack::with_state(&policy).and_config(b),
+        );
+        assert_eq!(outcome(&fixture), expected);
     }
-    // A running server keeps working without its image, so the finding predicts no damage.
+
+    // A running server keeps working without its image, so the finding is only a note.
     let image = "aws_ami.i arn=arn:aws:ec2:eu-west-1::image/ami-OLD .id=ami-OLD";
-    let consumer = (
-        "aws_spot_instance_request.web .ami=ami-OLD",
-        &*server("ami = 'ami-OLD'"),
+    let running = "aws_spot_instance_request.web .ami=ami-OLD";
+    let b = server("ami = 'ami-OLD'");
+    let fixture = two_stacks(
+        Stack::destroying(image),
+        Stack::with_state(running).and_config(&b),
     );
-    let found = findings(&stacks((image, ""), consumer));
+    let found = findings(&fixture);
     assert!(titles(&found).starts_with("information"), "{found:?}");
-    assert_eq!(found[0].harm(), None);
-    // If `b` deletes the server, which then remains only in its state, not even an apply order is
-    // needed.
-    assert_eq!(outcome(&stacks((image, ""), (consumer.0, ""))), "");
+    assert_eq!(found[0].harm(), None, "no damage should be predicted");
+
+    // A server that `b` destroys doesn't need the image either, whichever stack is applied first.
+    let fixture = two_stacks(Stack::destroying(image), Stack::destroying(running));
+    assert_eq!(outcome(&fixture), "");
 }
 
 #[test]
@@ -343,7 +404,11 @@ fn finding_says_that_a_consumer_only_grants_access_unless_it_also_uses_the_destr
     // and whether the finding notes that `b` "only grants access".
     for (log, has_note) in [("none", true), (arn, false)] {
         let state = format!("{policy}\naws_flow_log.f .log_destination={log}");
-        let notes = findings(&stacks((&topic, ""), (&state, b)))[0]
+        let fixture = two_stacks(
+            Stack::destroying(&topic),
+            Stack::with_state(&state).and_config(b),
+        );
+        let notes = findings(&fixture)[0]
             .text
             .notes()
             .collect::<Vec<_>>()
@@ -368,11 +433,11 @@ fn role_depends_on_a_policy_in_managed_policy_arns_only_if_its_configuration_set
             resource 'aws_iam_role' 'r' {{
               {body}
             }}"};
-        assert_eq!(
-            outcome(&stacks((&policy, ""), (&role, &b))),
-            expected,
-            "{body}"
+        let fixture = two_stacks(
+            Stack::destroying(&policy),
+            Stack::with_state(&role).and_config(&b),
         );
+        assert_eq!(outcome(&fixture), expected, "{body}");
     }
 }
 
@@ -408,7 +473,11 @@ fn subnet_id_in_another_stack_is_matched_only_if_it_must_refer_to_the_same_subne
         let tags = "tags = { 'gantrycd:resource-identity-realm' = 'dev' }";
         let tags = if consumer.contains("realm") { tags } else { "" };
         let b = server(&format!("subnet_id = var.subnet\n{tags}"));
-        let found = findings(&stacks((&owner, ""), (&consumer, &b)));
+        let fixture = two_stacks(
+            Stack::destroying(&owner),
+            Stack::with_state(&consumer).and_config(&b),
+        );
+        let found = findings(&fixture);
         assert_eq!(titles(&found), expected, "{owner}\n{consumer}");
     }
 }
@@ -459,12 +528,11 @@ fn hardcoded_id_of_a_destroyed_subnet_is_reported_even_if_the_consumer_has_no_st
         assert_eq!(outcome(&fixture), expected, "{b}");
     }
     // If the state of `b` is empty, the finding is only a note.
-    let with_empty_state = stacks(
-        (SUBNET, ""),
-        (
-            "{'version': 4, 'resources': []}",
-            &server("subnet_id = 'subnet-OLD'"),
-        ),
+    let empty_state = "{'version': 4, 'resources': []}";
+    let b = server("subnet_id = 'subnet-OLD'");
+    let with_empty_state = two_stacks(
+        Stack::destroying(SUBNET),
+        Stack::with_state(empty_state).and_config(&b),
     );
     assert_eq!(outcome(&with_empty_state), NOTE);
 }
@@ -506,10 +574,12 @@ fn replacing_a_topic_is_reported_even_if_the_subscriptions_topic_arn_is_sensitiv
     // Renaming the topic from `sales` replaces it, which destroys the subscription inside it.
     for (name, expected) in [("orders", &["destroys-parent"][..]), ("sales", &[])] {
         let a = format!("resource 'aws_sns_topic' 't' {{ name = '{name}' }}");
-        let found = findings(&stacks(
-            (&format!("aws_sns_topic.t arn={arn}"), &a),
-            (&state, b),
-        ));
+        let topic = format!("aws_sns_topic.t arn={arn}");
+        let fixture = two_stacks(
+            Stack::with_state(&topic).and_config(&a),
+            Stack::with_state(&state).and_config(b),
+        );
+        let found = findings(&fixture);
         assert_eq!(Vec::from_iter(found.iter().map(|it| it.code)), expected);
     }
 }
@@ -523,7 +593,11 @@ fn destroying_a_vpc_with_another_stacks_security_group_is_reported_only_as_destr
           name = 'web'
           vpc_id = var.vpc
         }"};
-    let found = findings(&stacks((vpc, ""), (group, b)));
+    let fixture = two_stacks(
+        Stack::destroying(vpc),
+        Stack::with_state(group).and_config(b),
+    );
+    let found = findings(&fixture);
     assert_eq!(
         Vec::from_iter(found.iter().map(|it| it.code)),
         ["destroys-parent"]
@@ -543,7 +617,11 @@ fn one_finding_lists_both_a_stack_that_looks_up_a_topic_and_one_that_uses_its_ar
         #- c/main.tf
         data 'aws_sns_topic' 't' {{ name = 'sales' }}"};
     let alarm = format!("aws_cloudwatch_metric_alarm.a .alarm_actions[]={arn}");
-    let found = findings(&stacks((&topic, ""), (&alarm, &b_and_c)));
+    let fixture = two_stacks(
+        Stack::destroying(&topic),
+        Stack::with_state(&alarm).and_config(&b_and_c),
+    );
+    let found = findings(&fixture);
     assert_eq!(
         titles(&found),
         "error: The next apply destroys a topic that stacks `c` and `b` need"
@@ -555,28 +633,33 @@ fn one_finding_lists_both_a_stack_that_looks_up_a_topic_and_one_that_uses_its_ar
 /// A *link* records that a resource in one stack refers to an object in another.
 #[test]
 fn dependency_on_a_subnet_is_found_starting_from_either_the_subnet_or_its_consumer() {
-    let kept = (SUBNET, "resource 'aws_subnet' 's' {}");
-    let snapshot = stacks(kept, (SERVER, &server("subnet_id = var.x"))).snapshot();
-    // The first resource in each state: the subnet and the server.
-    let [owner, consumer] = ["a", "b"].map(|name| RowRef {
-        stack: snapshot.stack_id(name).unwrap(),
+    let (a, b) = ("resource 'aws_subnet' 's' {}", server("subnet_id = var.x"));
+    let snapshot = two_stacks(
+        Stack::with_state(SUBNET).and_config(a),
+        Stack::with_state(SERVER).and_config(&b),
+    )
+    .snapshot();
+    // A *row* is a resource instance in a state, and a `RowRef` identifies one by its stack and its
+    // position. Each of these states has only one.
+    let only_resource_in = |stack| RowRef {
+        stack: snapshot.stack_id(stack).unwrap(),
         row: 0.into(),
-    });
-    // `claims` indexes the resources of all stacks, and `configured` holds the IDs that appear in
-    // their configurations.
-    let (claims, configured) = (
-        &snapshot.claims,
-        gantrycd_analysis::configured_uses(&snapshot),
-    );
-    let links = all_links(claims, configured);
-    assert_eq!(
-        Vec::from_iter(links.iter().map(|it| (it.owner.row(), it.user.row()))),
-        [(Some(owner), Some(consumer))]
-    );
+    };
+    let (subnet, consumer) = (only_resource_in("a"), only_resource_in("b"));
+    // Links are found from `claims`, the index of the objects that each stack manages or uses, and
+    // from the IDs that appear in the configurations.
+    let index = &snapshot.claims;
+    let configured_ids = gantrycd_analysis::configured_uses(&snapshot);
+
+    // A link's `owner` is the resource that manages the object, and its `user` is the consumer.
+    // `row()` returns the resource instance at that end, or `None` if it isn't in a state.
+    let links = all_links(index, configured_ids);
+    let ends = Vec::from_iter(links.iter().map(|link| (link.owner.row(), link.user.row())));
+    assert_eq!(ends, [(Some(subnet), Some(consumer))]);
     // The link leads to the subnet, and starts in `b` but not in `a`.
-    assert_eq!(links_to_row(claims, owner, configured), links);
-    assert_eq!(links_from(claims, &[consumer.stack], configured), links);
-    assert_eq!(links_from(claims, &[owner.stack], configured), []);
+    assert_eq!(links_to_row(index, subnet, configured_ids), links);
+    assert_eq!(links_from(index, &[consumer.stack], configured_ids), links);
+    assert_eq!(links_from(index, &[subnet.stack], configured_ids), []);
 }
 
 #[test]
@@ -589,7 +672,11 @@ fn editing_either_stack_updates_the_finding_about_a_destroyed_subnet() {
             "resource 'aws_subnet' 's' {}",
         ),
     ] {
-        let fixture = stacks((owner, block), (SERVER, &server("subnet_id = var.x")));
+        let b = server("subnet_id = var.x");
+        let fixture = two_stacks(
+            Stack::with_state(owner).and_config(block),
+            Stack::with_state(SERVER).and_config(&b),
+        );
         let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
         let mut findings =
             CheckRunner::new(&analyzer.update(&mut workspace).0, &Default::default());
