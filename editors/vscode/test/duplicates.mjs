@@ -34,10 +34,9 @@ async function open(page, file) {
 async function assertFullyVisible(page, name) {
   const type = page.locator('.view-line span span', { hasText: 'aws_s3_bucket' }).first();
   await page.locator('.monaco-editor .squiggly-error').first().waitFor({ state: 'attached' });
+  // Point at the resource type, where terraform-ls has a hover too.
+  const target = { boundingBox: () => type.boundingBox().then(box => box && { ...box, x: box.x + 100 }) };
   const hover = await waitUntil('both extensions answer', async () => {
-    const box = await type.boundingBox();
-    // Point at the resource type, where terraform-ls has a hover too.
-    const target = { boundingBox: async () => box && { ...box, x: box.x + 100 } };
     const shown = await showHover(page, target, `arn:aws:s3:::acme-${name}`);
     const hasFix = await shown
       .getByText('Quick Fix...')
