@@ -234,7 +234,7 @@ fn azure_subscription_is_inferred_from_state_only_if_all_resources_agree() {
 /// A topic named `prod` shows that the stack isn't applied with the default `dev`, so the new
 /// bucket's name can't be predicted from that default.
 #[test]
-fn no_id_is_predicted_from_a_variable_default_that_a_name_in_state_contradicts() {
+fn bucket_name_is_not_predicted_from_a_variable_default_if_state_shows_another_value() {
     for (recorded, predicted_count) in [("dev", 1), ("prod", 0)] {
         let text = formatdoc! {r#"
             #- a/main.tf
@@ -250,7 +250,7 @@ fn no_id_is_predicted_from_a_variable_default_that_a_name_in_state_contradicts()
 
 /// A topic in `us-east-1` shows that the stack isn't applied with the default region.
 #[test]
-fn no_id_is_predicted_from_a_variable_default_that_a_region_in_state_contradicts() {
+fn bucket_name_is_not_predicted_from_a_default_region_if_state_shows_another_region() {
     for (recorded, predicted_count) in [("eu-west-1", 1), ("us-east-1", 0)] {
         let text = formatdoc! {r#"
             #- a/main.tf

@@ -29,7 +29,7 @@ fn type_of_an_unsupported_provider_has_no_registry_source_or_id_attributes() {
 }
 
 #[test]
-fn provider_can_locate_its_objects_by_cluster_instead_of_by_account() {
+fn provider_with_a_cluster_setting_yields_a_placement_with_a_cluster_and_no_account() {
     // An imaginary provider whose `host` argument says which cluster its objects are in.
     struct Clusters;
     impl ProviderBehavior for Clusters {

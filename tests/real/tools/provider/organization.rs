@@ -87,8 +87,10 @@ pub fn restore_unedited() -> Checker {
 
 /// Makes an edit in the workspace, and returns what the real tools recorded for it.
 fn restore_case(edit: &Edit, checker: &Checker) -> &'static Case {
-    let (name, input) = (&edit.name, edit.write(&checker.workspace));
-    let case = RECORDING.cases.get(name).filter(|case| case.input == input);
+    let name = &edit.name;
+    let configuration_hash = edit.write(&checker.workspace);
+    let case = RECORDING.cases.get(name);
+    let case = case.filter(|case| case.input == configuration_hash);
     case.unwrap_or_else(|| {
         panic!("the recording of {name} is outdated: run `cargo xtask record_the_organization`")
     })
@@ -120,6 +122,7 @@ fn judge_planned_edit(edit: &Edit, checker: &Checker) -> Vec<String> {
     // `victims` are the stacks on the edit's `harms` line.
     let is_legitimate = edit.victims.is_empty();
     if is_legitimate {
+        // The recording omits a plan that failed.
         assert_eq!(case.plans.len(), edit.stacks.len(), "{name}: a plan fails");
         return false_findings(name, findings).collect();
     }
@@ -128,7 +131,8 @@ fn judge_planned_edit(edit: &Edit, checker: &Checker) -> Vec<String> {
         mistakes.push(format!("{name}: the real programs do not confirm the harm"));
     }
     // A harmful edit may only go unreported if it is labeled as a known miss.
-    if findings != edit.findings || findings.is_empty() != edit.is_missed {
+    let is_miss_labeled_correctly = findings.is_empty() == edit.is_missed;
+    if findings != edit.findings || !is_miss_labeled_correctly {
         mistakes.push(format!("{name}: {findings:?}"));
     }
     mistakes

@@ -339,7 +339,6 @@ fn corrupting_one_block_almost_never_affects_other_blocks() {
         // Every block before the damage must stay where it was, and every block after it must move
         // with the text.
         for (span, body, outline) in before {
-            // Skip a block that contains the damage, or that the inserted text runs into.
             let shift = if span.end as usize <= at {
                 0
             } else if span.start as usize >= intact_from
@@ -347,6 +346,7 @@ fn corrupting_one_block_almost_never_affects_other_blocks() {
             {
                 moved_by
             } else {
+                // This block contains the damage, or the inserted text runs into it.
                 damaged_block = Some(*span);
                 continue;
             };
@@ -365,10 +365,11 @@ fn corrupting_one_block_almost_never_affects_other_blocks() {
         *tried += 1;
         // Damage between blocks is allowed to affect one block on the same line.
         if damaged_block.is_none() && lost.len() == 1 {
-            // The start and end of the lost block.
-            let (from, to) = (lost[0].0.start as usize, lost[0].0.end as usize);
-            let is_just_before = at <= from && !text[next.min(from)..from].contains('\n');
-            let is_just_after = at >= to && !text[to..at].contains('\n');
+            let (span, _) = lost[0];
+            let (start, end) = (span.start as usize, span.end as usize);
+            let is_one_line = |between: &str| !between.contains('\n');
+            let is_just_before = at <= start && is_one_line(&text[next.min(start)..start]);
+            let is_just_after = at >= end && is_one_line(&text[end..at]);
             if is_just_before || is_just_after {
                 lost.clear();
             }

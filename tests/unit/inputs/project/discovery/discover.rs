@@ -180,7 +180,7 @@ fn errored_tfstate_replaces_an_older_state_with_the_same_lineage() {
 /// `d` names an unknown one, and `e` uses another backend, so those state files become stacks of
 /// their own.
 #[test]
-fn workspace_dir_is_used_only_if_it_clearly_belongs_to_one_local_backend() {
+fn state_in_a_workspace_dir_is_assigned_to_a_stack_only_if_no_other_backend_names_it() {
     let backend = |directory: &str| {
         formatdoc! {r#"
             terraform {{
