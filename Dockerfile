@@ -7,14 +7,7 @@
 FROM rust:1.95.0-alpine AS build
 RUN apk add --no-cache build-base
 WORKDIR /source
-COPY Cargo.toml Cargo.lock README.md ./
-COPY src src
-# the binary includes the help pages of the checks
-COPY docs/checks docs/checks
-# cargo reads the manifests of all crates, and looks for their targets
-COPY benches benches
-COPY tests/support/Cargo.toml tests/support/
-COPY tests/unit/Cargo.toml tests/unit/
+COPY . .
 RUN cargo build --profile dist --locked --bin gantrycd-ls
 
 FROM alpine:3

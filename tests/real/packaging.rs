@@ -8,8 +8,8 @@
 mod action;
 mod build;
 mod cache;
-mod files;
 mod linux;
+mod pre_commit;
 mod recipes;
 mod release;
 mod runner;

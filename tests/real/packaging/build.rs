@@ -1,22 +1,22 @@
 //! Tests that the GitHub Action builds the binary from source when there is no release to download,
 //! and when it caches and reuses that build.
 //!
-//! A real build takes minutes, so the tests replace Cargo with a script. `runs_cargo` takes the
-//! action's inputs and its expected exit code: 0 if it only installs the binary, 1 if it also
-//! checks the workspace (which has problems), and 2 if the installation fails.
+//! A real build takes minutes, so all tests but the first replace Cargo with a script. `runs_cargo`
+//! takes the action's inputs and its expected exit code: 0 if it only installs the binary, 1 if it
+//! also checks the workspace (which has problems), and 2 if the installation fails.
 
-use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
+use std::{env, fs};
 
 use gantrycd_support::example::Example;
 use gantrycd_support::tools;
 use indoc::indoc;
 use serde_json::{Value, json};
 
+use crate::packaging::in_repository;
 use crate::packaging::release::{VERSION, archive_name, serve};
 use crate::packaging::runner::Job;
-use crate::packaging::{in_repository, read};
 
 /// A fake `cargo` that records its arguments, and installs a wrapper for the binary under test.
 /// It fails if `BUILD_FAILS` is set or a source file is missing. The empty `for` loop leaves the
@@ -50,11 +50,9 @@ impl Project {
         for directory in ["action", "cache", "server"] {
             fs::create_dir(outside.path(directory)).unwrap();
         }
-        // The `!` lines in `.dockerignore` list the files that a build needs.
-        let listed = read(".dockerignore");
         let mut copy = Command::new("cp");
         copy.args(["-R", "--parents", ".dockerignore", ".github/action"])
-            .args(listed.lines().filter_map(|it| it.strip_prefix('!')))
+            .args(["Cargo.toml", "Cargo.lock", "src/main.rs", "docs/checks"])
             .arg(outside.path("action"));
         tools::run(copy.current_dir(in_repository("")));
         let workspace = Example::copy();
@@ -107,6 +105,29 @@ fn install_only() -> Value {
     json!({ "check": "false" })
 }
 
+/// The container image is built from the same files, because the action reads `.dockerignore`.
+#[test]
+#[ignore = "slow: compiles an optimized binary from scratch"]
+fn action_builds_the_binary_with_real_cargo_and_checks_the_example() {
+    let workspace = Example::copy();
+    let cache = Example::empty();
+    let mut job = Job::new(&workspace);
+    job.context["github"]["action_repository"] = "".into();
+    job.cache = Some(cache.root().into());
+    // Cargo needs the developer's toolchain and downloaded crates, but not their build directory.
+    let is_needed = |name: &str| ["PATH", "HOME", "CARGO_HOME", "RUSTUP_HOME"].contains(&name);
+    job.environment
+        .extend(env::vars().filter(|(name, _)| is_needed(name)));
+    job.environment
+        .insert("CARGO_NET_OFFLINE".into(), "true".into());
+    job.environment
+        .insert("GITHUB_EVENT_NAME".into(), "push".into());
+
+    assert_eq!(job.run_action(&json!({})), 1, "{}", job.log);
+    assert!(job.log.contains("Compiling gantrycd-checks"), "{}", job.log);
+    assert!(job.log.contains("\n::error file="), "{}", job.log);
+}
+
 #[test]
 #[ignore = "needs binutils, curl and jq"]
 fn built_binary_is_cached_even_if_the_check_fails() {
@@ -142,7 +163,7 @@ fn cached_binary_is_rebuilt_when_its_sources_change() {
     assert!(runs_cargo());
     let [first_key]: [String; 1] = project.cache_keys().try_into().unwrap();
     // Changing a file that the build doesn't use keeps the cached binary.
-    outside.write("action/docs/guide/ci.md", "not an input of the build");
+    outside.write("action/editors/README.md", "not an input of the build");
     assert!(!runs_cargo());
     // The pages in `docs/checks` are sources, because the binary embeds them.
     for file in ["Cargo.lock", "docs/checks/syntax.md", "src/new.rs"] {
