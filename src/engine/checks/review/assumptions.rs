@@ -21,10 +21,11 @@ use std::sync::Arc;
 use gantrycd_analysis::{Snapshot, has_newly_unread_code, list_assumed_defaults};
 use gantrycd_base::text::{describe_stacks, join_briefly, quote};
 use gantrycd_claims::{
-    AffectedConsumer, Ambiguity, Certainty, Confidence, Conflict, ConflictSubject, Harm, RowOrStack,
+    AffectedConsumer, Ambiguity, Certainty, Confidence, Conflict, ConflictSubject, Harm,
+    RowOrStack, RowRef,
 };
 use gantrycd_identity::overlap::OverlapRole;
-use gantrycd_plan::LazyStack;
+use gantrycd_plan::{Action, LazyStack};
 
 use crate::model::causes::Causes;
 use crate::model::notes::{describe_assumed_apply, describe_assumed_scope};
@@ -146,6 +147,9 @@ fn limit_to_assumed_states(snapshot: &Snapshot, finding: &mut Finding) -> bool {
     if assumed.is_empty() {
         return true;
     }
+    if (finding.conflict.as_ref()).is_some_and(|it| assumes_same_realm(snapshot, it)) {
+        return false;
+    }
     let bases: BTreeSet<_> = assumed
         .keys()
         .filter_map(|id| snapshot.base_of(*id))
@@ -179,6 +183,13 @@ fn limit_to_assumed_states(snapshot: &Snapshot, finding: &mut Finding) -> bool {
         finding.text.set_step(Investigate::WhichStateOwns);
         return true;
     }
+    if finding.is_data_loss() && has_collided(snapshot, finding.parties[0]) {
+        finding.limit_to(Certainty::Possible);
+        finding.text.add_caveat(format!(
+            "several resources create this object in {revision}, and this may not be the one that \
+             succeeded"
+        ));
+    }
     finding.limit_to(Certainty::Likely);
     let stacks = describe_stacks(assumed.keys());
     let reason = if assumed.values().any(|state| state.copy.is_some()) {
@@ -210,18 +221,26 @@ pub(super) fn downgrade_if_consumers_unreadable(snapshot: &Snapshot, finding: &m
     }
 }
 
+/// Whether a duplicate depends on an assumed resource instance with unknown tags, which may contain
+/// a realm. An import is exempt, because it shows that the same object is meant.
+fn assumes_same_realm(snapshot: &Snapshot, conflict: &Conflict) -> bool {
+    let rows = || {
+        let rows = conflict.parties().filter_map(|party| party.row());
+        rows.filter(|row| !row.stack.is_elsewhere())
+    };
+    let has_unknown_tags = |row: RowRef| {
+        let assumed = snapshot.stacks.lazy(row.stack).assumed.as_ref();
+        assumed.is_some_and(|it| it.applied.unknown_tags.contains(snapshot.address(row)))
+    };
+    conflict.duplicate_key().is_some()
+        && rows().any(has_unknown_tags)
+        && rows().all(|row| snapshot.row(row).change.action != Action::Import)
+}
+
 /// Whether a conflict depends on an assumed resource instance that may never have been created,
 /// because another resource in the base revision creates the same object.
 fn assumes_duplicate_creation(snapshot: &Snapshot, conflict: &Conflict) -> bool {
-    let has_collided = |party: RowOrStack| {
-        let assumed = snapshot
-            .stacks
-            .get_lazy(party.stack)
-            .and_then(|stack| stack.assumed.as_ref());
-        assumed
-            .zip(party.row())
-            .is_some_and(|(state, row)| state.collided.contains(snapshot.address(row)))
-    };
+    let has_collided = |party| has_collided(snapshot, party);
     let is_removal = conflict.harm >= Some(Harm::Breaks)
         || conflict.overlap_use().is_some_and(|used| used.is_removal());
     (is_removal || conflict.harm == Some(Harm::Overwrites))
@@ -230,4 +249,14 @@ fn assumes_duplicate_creation(snapshot: &Snapshot, conflict: &Conflict) -> bool 
                 .consumers
                 .iter()
                 .all(|consumer| has_collided(consumer.party)))
+}
+
+fn has_collided(snapshot: &Snapshot, party: RowOrStack) -> bool {
+    let assumed = snapshot
+        .stacks
+        .get_lazy(party.stack)
+        .and_then(|stack| stack.assumed.as_ref());
+    assumed
+        .zip(party.row())
+        .is_some_and(|(state, row)| state.collided.contains(snapshot.address(row)))
 }

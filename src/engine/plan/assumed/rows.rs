@@ -62,8 +62,14 @@ pub(super) fn add_rows(
         let claim = claims.get(address).copied();
         if matches!(instance, Instance::Known(_))
             && let Some(resource) = evaluations.likely().resource_at(address)
-            && let Some(mut row) = assume_row(evaluations, registry, &mut reader, address, claim)
+            && let Some(AssumedRow {
+                mut row,
+                has_unknown_tags,
+            }) = assume_row(evaluations, registry, &mut reader, address, claim)
         {
+            if has_unknown_tags {
+                applied.unknown_tags.insert(address.clone());
+            }
             add_key_attributes(&configuration, address, &mut row.attributes);
             add_ids_and_names(evaluations, &guesses, &resource, &mut row);
             row.attributes.arguments = assume_arguments(evaluations.likely(), address, &resource);
@@ -177,6 +183,12 @@ fn find_configuration_key(evaluations: &Evaluations, address: &Address) -> Optio
         .key_in_state()
 }
 
+struct AssumedRow {
+    row: StateRow,
+    /// Whether the row may be missing a gantrycd tag that would change its identity.
+    has_unknown_tags: bool,
+}
+
 /// Builds the row that creating a resource instance would write to the state. Returns `None` if the
 /// creation or a required fact is uncertain, or if the row's identity would differ from `planned`,
 /// the identity predicted for the resource.
@@ -186,7 +198,7 @@ fn assume_row(
     reader: &mut StackConfigReader,
     address: &Address,
     planned: Option<&Identity>,
-) -> Option<StateRow> {
+) -> Option<AssumedRow> {
     let id = evaluations.find_resource(address)?;
     if !evaluations.is_certainly_created(address) {
         return None;
@@ -208,8 +220,10 @@ fn assume_row(
         skip_destroy: !find_destroy_flag(evaluations, id)?,
         ..StateRow::new(address.clone(), source.into(), attributes)
     };
+    let tags = configured.planned_tags(None);
+    let has_unknown_tags = tags.is_err();
     if takes_tags(evaluations.stack, &address.resource_type, source) != Some(false)
-        && let Ok((own, all)) = configured.planned_tags(None)
+        && let Ok((own, all)) = tags
     {
         assumed = assumed.with_tags(own, all);
     }
@@ -217,7 +231,12 @@ fn assume_row(
     let claim = registry.claim(&assumed, is_ignored).ok();
     let object = |claim: &Identity| (claim.id.clone(), claim.realm.clone());
     let claim = claim.filter(|claim| !claim.id.contains(&own_scope));
-    (claim.as_ref().map(object) == planned.map(object)).then_some(assumed)
+    // Unknown tags leave the resource without a predicted identity, but its object still exists.
+    let agrees = has_unknown_tags || claim.as_ref().map(object) == planned.map(object);
+    agrees.then_some(AssumedRow {
+        row: assumed,
+        has_unknown_tags,
+    })
 }
 
 /// Whether an argument may tell the provider to keep the object when the resource is destroyed.

@@ -40,6 +40,8 @@ pub struct Assumptions {
 pub struct AppliedConfiguration {
     /// The resource instances that definitely exist after the apply.
     pub rows: BTreeMap<Address, StateRow>,
+    /// The `rows` whose tags are unknown, and may therefore put them in a realm or opt them out.
+    pub unknown_tags: BTreeSet<Address>,
     /// The addresses of the resource instances in the stack's real state, after applying any
     /// `moved` blocks.
     pub recorded: BTreeSet<Address>,
