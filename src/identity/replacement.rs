@@ -75,6 +75,9 @@ pub enum ArgumentTrait {
     LostElement,
     /// Some kinds of object ignore the argument, and their state records no value for it.
     Ignorable,
+    /// The newest provider version no longer has the argument, usually because it was renamed.
+    #[serde(skip)]
+    Retired,
     /// The provider adds one element to the list, unless the configuration already includes it.
     Extended,
 }
@@ -112,7 +115,10 @@ impl ArgumentList {
     /// the line only supplies the per-version effects.
     fn add_differences(&mut self, differences: Self) {
         let mut arguments = std::mem::take(&mut self.0).into_vec();
-        for other in differences.0 {
+        for mut other in differences.0 {
+            if other.versions.is_none() {
+                other.traits.push(ArgumentTrait::Retired);
+            }
             match arguments.binary_search_by_key(&other.path, |it| it.path) {
                 Ok(at) => arguments[at].set_versions(other.versions.map(|it| it.effects)),
                 Err(at) => arguments.insert(at, other),

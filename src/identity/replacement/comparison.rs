@@ -59,6 +59,33 @@ impl ComparedArgument {
         }
     }
 
+    /// Whether the object was created with an argument that the provider has since retired, and the
+    /// configuration no longer sets it. Its value has probably moved to another argument.
+    pub fn is_retired_from(
+        &self,
+        recorded: &[ValueDigest],
+        configured: &ConfiguredArgument,
+    ) -> bool {
+        self.has(ArgumentTrait::Retired)
+            && !self.has(ArgumentTrait::Computed)
+            && self.has_own_value(recorded)
+            && configured.digests.is_empty()
+            && !configured.has_more
+    }
+
+    /// Whether the state and the configuration each have a value for the argument.
+    pub fn is_set_in_both(
+        &self,
+        recorded: &[ValueDigest],
+        configured: &ConfiguredArgument,
+    ) -> bool {
+        self.has_own_value(recorded) && !configured.digests.is_empty()
+    }
+
+    fn has_own_value(&self, values: &[ValueDigest]) -> bool {
+        values.iter().any(|it| it.is_set() && !self.is_default(*it))
+    }
+
     fn is_default(&self, value: ValueDigest) -> bool {
         self.default.iter().any(|default| default.matches(value))
     }

@@ -183,7 +183,11 @@ impl<'a> IndicatorFinder<'a> {
                 let certain = self.read_without_defaults(compared.at, argument);
                 add(match argument.compare(recorded, &certain.configured) {
                     ArgumentChange::Same | ArgumentChange::Unknown => unknown(),
-                    ArgumentChange::Replaces if self.replacement_table_applies(compared.at) => {
+                    ArgumentChange::Replaces
+                        if self.replacement_table_applies(compared.at)
+                            && (argument.is_set_in_both(recorded, &certain.configured)
+                                || !self.drops_retired_argument(compared.at)) =>
+                    {
                         IndicatorKind::Changes(effect)
                     }
                     ArgumentChange::Replaces | ArgumentChange::MayReplace => differs(),
@@ -231,6 +235,20 @@ impl<'a> IndicatorFinder<'a> {
                 None => add(unknown()),
             }
         }
+    }
+
+    /// Whether a resource stops using an argument that the provider has retired, as when
+    /// `enable_partitioning` becomes `partitioning_enabled`. An argument that appears or disappears
+    /// at the same time may just be that one under its other name.
+    fn drops_retired_argument(&self, at: RowId) -> bool {
+        let record = self.planner.stack.record(at).into_iter();
+        let mut arguments = record.flat_map(|it| it.row.compared_arguments());
+        arguments.any(|(argument, recorded)| {
+            argument.is_retired_from(
+                &recorded,
+                &self.read_without_defaults(at, argument).configured,
+            )
+        })
     }
 
     fn read_without_defaults(&self, at: RowId, argument: &ComparedArgument) -> ArgumentReading {
