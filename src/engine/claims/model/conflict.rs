@@ -146,7 +146,7 @@ pub enum HarmUncertainty {
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum WeakUse {
     /// The ID only appears as the resource in a policy statement, which stays valid without the
-    /// object, and the object holds no data.
+    /// object. Either the object holds no data, or the statement may be gone.
     Permission,
     /// Objects of this type are only needed while their consumers are being created or started.
     Survives,

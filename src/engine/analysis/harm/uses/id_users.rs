@@ -28,6 +28,7 @@ use gantrycd_plan::uses::{
 use gantrycd_plan::{Action, Uncertainty};
 
 use super::configured_ids::configured_uses;
+use crate::harm::origins::is_removed_in_base;
 use crate::snapshot::Snapshot;
 
 /// Sorts the consumers of one object's IDs into those that keep using it and those that stop.
@@ -103,6 +104,13 @@ impl<'a> IdUsers<'a> {
                 Some(HarmUncertainty::Weak(WeakUse::InList))
             }
             _ if is_gone => Some(HarmUncertainty::Weak(WeakUse::NoDirectory)),
+            // The grant may have been removed along with the object. Only the change that removes
+            // the object can show that it wasn't.
+            FutureUse::MayStay(Uncertainty::UnknownArgument(_))
+                if is_permission && (edit.is_some() || !self.is_removed_by_change()) =>
+            {
+                Some(HarmUncertainty::Weak(WeakUse::Permission))
+            }
             _ if is_permission => Some(rate_permission(self.resource_type)),
             FutureUse::Ignored => Some(HarmUncertainty::Weak(WeakUse::IgnoredChanges)),
             FutureUse::MayStay(_) if edit.is_some() => Some(HarmUncertainty::Weak(WeakUse::Edited)),
@@ -110,6 +118,11 @@ impl<'a> IdUsers<'a> {
             FutureUse::Stays | FutureUse::Found(_) | FutureUse::DependsOnObject(_) => None,
         };
         self.add_staying(user);
+    }
+
+    fn is_removed_by_change(&self) -> bool {
+        let is_old = |owner| is_removed_in_base(self.snapshot, owner);
+        self.snapshot.revision.is_some() && !self.owner.is_some_and(is_old)
     }
 
     /// Whether the attribute merely reflects an attachment resource in the owner's stack that links
