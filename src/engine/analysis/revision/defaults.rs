@@ -21,7 +21,7 @@ use gantrycd_identity::Address;
 use gantrycd_inputs::project::{Assumptions, StackId, StackInput};
 use gantrycd_language::eval::value_to_json;
 use gantrycd_plan::predict::{deciding_variables, is_default_in_use, is_value_confirmed_by_state};
-use gantrycd_plan::{Action, LazyStack, ResolvedRow, Stack, Uncertainty};
+use gantrycd_plan::{Action, LazyStack, ResolvedRow, Stack};
 use rayon::prelude::*;
 
 use super::OlderSnapshot;
@@ -65,7 +65,7 @@ pub(super) fn find_confirmed_defaults(
 ) -> BTreeSet<Box<str>> {
     let old = versions.old;
     let mut names = confirm(&older.current, versions, becomes_uncertain);
-    names.extend(find_new_toggles(versions));
+    names.extend(find_new_deciding_variables(versions));
     // Include the defaults that `confirm_older_defaults` confirmed against the current version.
     names.extend(
         older
@@ -77,10 +77,10 @@ pub(super) fn find_confirmed_defaults(
     names
 }
 
-/// Lists the new variables that decide whether an existing object still has a block, as in
-/// `count = var.create ? 1 : 0`. No state can confirm their defaults yet, but nothing suggests that
-/// the stack receives other values, so we assume that it uses them.
-fn find_new_toggles(stacks: Versions<&LazyStack>) -> Vec<Box<str>> {
+/// Lists the new variables that decide whether an existing object is kept, as in
+/// `count = var.create ? 1 : 0` or `name = var.name`. No state can confirm their defaults yet, but
+/// nothing suggests that the stack receives other values, so we assume that it uses them.
+fn find_new_deciding_variables(stacks: Versions<&LazyStack>) -> Vec<Box<str>> {
     let Versions { old, new } = stacks;
     let is_new = |name: &str| {
         is_new_variable(old, name)
@@ -92,12 +92,12 @@ fn find_new_toggles(stacks: Versions<&LazyStack>) -> Vec<Box<str>> {
         return Vec::new();
     }
     let new = new.force().temporary();
-    let mut toggled: Vec<_> = new.rows.indices().take(new.record_count()).collect();
-    toggled.retain(|id| {
-        let uncertainty = &new.rows.unpack_all()[*id].extras.uncertainty;
-        matches!(uncertainty, Some(Uncertainty::UnknownInstances(_)))
+    let mut uncertain: Vec<_> = new.rows.indices().take(new.record_count()).collect();
+    uncertain.retain(|id| {
+        let extras = &new.rows.unpack_all()[*id].extras;
+        extras.uncertainty.is_some() || extras.replacement_uncertainty.is_some()
     });
-    let mut names = deciding_variables(&new, &toggled, &[]);
+    let mut names = deciding_variables(&new, &uncertain, &[]);
     names.retain(|name| is_new(name));
     names
 }
