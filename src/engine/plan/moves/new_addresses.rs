@@ -117,9 +117,26 @@ fn find_new_addresses(evaluations: &Evaluations, stack: &Stack) -> NewAddresses 
     };
     let mut found = search.take_renamed_calls();
     found.extend(search.renamed_resources());
+    drop_lost_contents(stack, &mut found);
     search.join_instances(&mut found);
     found.extend(find_retyped_rows(stack).map(|row| (row, NewAddress::Unknown)));
     found
+}
+
+/// Removes the objects that are deleted along with a parent that has no new address, such as the
+/// queues in a storage account. A `moved` block couldn't keep them.
+fn drop_lost_contents(stack: &Stack, found: &mut NewAddresses) {
+    let destroyed = |role| {
+        let uses = stack.overlap_uses.iter();
+        uses.filter(move |it| it.action == Action::Destroy && it.role() == role)
+    };
+    let parents = destroyed(OverlapRole::Parent).filter(|it| !found.contains_key(&it.row));
+    let lost: FxHashSet<_> = parents.map(|it| it.key).collect();
+    for content in destroyed(OverlapRole::Content) {
+        if content.effect == OverlapEffect::Deletes && lost.contains(&content.key) {
+            found.remove(&content.row);
+        }
+    }
 }
 
 /// Lists the new resources that have the same type as a destroyed one and aren't imported.
