@@ -13,8 +13,10 @@ use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
 use arcstr::ArcStr;
+use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::{
-    Address, IdHash, IdentityRegistry, Mode, ProviderRules, Realm, ResourceType, TagScheme,
+    Address, IdHash, IdentityRegistry, Mode, ProviderRules, Realm, ResourceType, StateRow,
+    TagScheme,
 };
 use gantrycd_inputs::project::{ResourceId, RowId, StateAddress};
 use gantrycd_inputs::state::RecordedRow;
@@ -179,6 +181,7 @@ impl Stack {
                 row.deposed.is_none()
                     && row.address.mode == Mode::Managed
                     && ResourceType::find(&row.address.resource_type).has_content()
+                    && !is_only_archived(row)
             })
         })
     }
@@ -433,4 +436,12 @@ fn list_read_states(stack: &StackContext, plan: &StackPlan) -> Arc<[StateAddress
         .collect::<BTreeSet<_>>()
         .into_iter()
         .collect()
+}
+
+/// Whether an argument such as `archive_on_destroy` makes the provider keep a destroyed object.
+fn is_only_archived(row: &StateRow) -> bool {
+    let known = OverlapType::find(&row.address.resource_type).into_iter();
+    let rules = known.flat_map(|it| &it.rules);
+    let mut flags = rules.filter_map(|id| id.rule().survives_with);
+    flags.any(|name| row.attributes.text(name).is_some_and(|it| it == "true"))
 }
