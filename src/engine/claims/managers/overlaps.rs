@@ -496,8 +496,7 @@ impl<'a> KeyUser<'a> {
         let listed = self.used.entries();
         let others = users.find_harmed(self, &users.staying, |other| {
             let mut entries = other.used.entries().iter();
-            (self.used.stays() || !other.used.is_new())
-                && entries.any(|entry| !listed.iter().any(|it| it.may_equal(entry)))
+            entries.any(|entry| !listed.iter().any(|it| it.may_equal(entry)))
                 && !self.competes_for_slot_with(other)
         });
         self.overlap(users, Harm::Destroys, others)
