@@ -67,7 +67,7 @@ pub struct Module {
     /// that block.
     local_positions: OnceLock<FxHashMap<CompactString, (u32, u32)>>,
     /// The `terraform` blocks, in source order.
-    settings: Vec<BlockRef>,
+    pub settings: Vec<BlockRef>,
     pub(super) facts: ModuleFacts,
     /// The `moved`, `removed` and `import` blocks, in source order.
     pub refactorings: Vec<BlockRef>,

@@ -63,6 +63,7 @@ enum Cause {
     UnknownStateAddress,
     SharedState,
     ProviderTarget,
+    UnknownSetting,
     NoCaller,
 }
 
@@ -81,9 +82,10 @@ impl UncheckedLines {
         for ((effect, cause), group) in &groups {
             let (reason, remedy) = cause.explain(advisor, review, group);
             unchecked.lines.push(format!(
-                "Not checked ({reason}): {} {}. {}.",
+                "Not checked ({reason}): {} {}{}. {}.",
                 name_effect(*effect).0,
                 group.name_edits(names_all),
+                describe_loss(*effect, group.subjects.len()),
                 capitalize(&remedy)
             ));
             if is_dangerous(*effect) {
@@ -133,11 +135,18 @@ fn summarize(edits: &[Edit]) -> Vec<String> {
         let (verb, _) = name_effect(edit.effect);
         let place = locate_briefly(&edit.stacks);
         // The block itself may be untouched, so say what would replace it.
-        let is_replacement = matches!(edit.effect, EditEffect::Replaces | EditEffect::MayReplace);
+        let is_replacement = matches!(
+            edit.effect,
+            EditEffect::Replaces | EditEffect::MayLoseData | EditEffect::MayReplace
+        );
         let arguments = edit.arguments.filter(|it| is_replacement && !it.is_empty());
         let cause = arguments.map(describe_replacement).unwrap_or_default();
         let subject = quote(edit.subject);
-        format!("{verb} {subject}{place}{cause} ({}{hint})", edit.reason)
+        let loss = describe_loss(edit.effect, 1);
+        format!(
+            "{verb} {subject}{place}{loss}{cause} ({}{hint})",
+            edit.reason
+        )
     };
     let dangerous = edits.partition_point(|it| is_dangerous(it.effect));
     let (named, rest) = edits.split_at(dangerous.min(MAX_LINES));
@@ -156,6 +165,15 @@ fn summarize(edits: &[Edit]) -> Vec<String> {
         _ => lines.push(format!("plus {} (see `--details`)", count_edits(rest))),
     }
     lines
+}
+
+/// Points out that a possible replacement would lose data, since no finding says so.
+fn describe_loss(effect: EditEffect, block_count: usize) -> &'static str {
+    match (effect, block_count) {
+        (EditEffect::MayLoseData, 1) => ", losing its data",
+        (EditEffect::MayLoseData, _) => ", losing their data",
+        _ => "",
+    }
 }
 
 fn describe_replacement(arguments: &BTreeSet<Box<str>>) -> String {
@@ -207,7 +225,7 @@ fn name_effect(effect: EditEffect) -> (&'static str, &'static str) {
         EditEffect::Replaces => ("replaces", "replacement"),
         EditEffect::Renames => ("renames", "rename"),
         EditEffect::MayDelete => ("may delete", "possible deletion"),
-        EditEffect::MayReplace => ("may replace", "possible replacement"),
+        EditEffect::MayLoseData | EditEffect::MayReplace => ("may replace", "possible replacement"),
         EditEffect::MayRelocate => ("changes", "backend or provider change"),
         EditEffect::Imports => ("imports", "import"),
         EditEffect::Changes => ("changes", "update"),
@@ -226,6 +244,7 @@ fn group_edits(review: &Snapshot, change: &ChangeReach) -> BTreeMap<(EditEffect,
             EditObstacle::UnknownStateAddress => (Cause::UnknownStateAddress, own),
             EditObstacle::SharedState => (Cause::SharedState, own),
             EditObstacle::ProviderTarget => (Cause::ProviderTarget, own),
+            EditObstacle::UnknownSetting => (Cause::UnknownSetting, own),
             EditObstacle::NoCaller => (Cause::NoCaller, own),
         };
         let group = groups.entry((edit.effect, cause)).or_default();
@@ -437,6 +456,12 @@ impl Cause {
             Self::ProviderTarget => (
                 "the account, region or server may change",
                 GapRemedy::Plan.to_string(),
+            ),
+            Self::UnknownSetting => (
+                "no rule for this setting",
+                "confirm that this stack, and each one that reads its state, can still plan after \
+                 the apply"
+                    .to_owned(),
             ),
             Self::NoCaller => (
                 "no known stack uses the module",

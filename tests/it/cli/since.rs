@@ -37,6 +37,7 @@ mod reports;
 mod retirements;
 mod root_stack;
 mod safe_steps;
+mod settings_block;
 mod sole_owner;
 mod some_states;
 mod state_advice;

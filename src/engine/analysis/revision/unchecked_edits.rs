@@ -18,10 +18,11 @@ mod resources;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use gantrycd_base::versions::Versions;
 use gantrycd_identity::{Address, output_address};
 use gantrycd_inputs::project::{LikelyRole, StackId, is_module_file};
-use gantrycd_plan::causes::{OutputEdit, StackEdits};
-use gantrycd_plan::{Action, GapReason, LazyStack, Stack};
+use gantrycd_plan::causes::{OutputEdit, StackEdits, list_edited_settings};
+use gantrycd_plan::{Action, GapReason, LazyStack, Stack, StackContext};
 
 use super::changed_files::ChangedFiles;
 use crate::revision::touched::TouchedObject;
@@ -54,6 +55,8 @@ pub enum EditEffect {
     /// The stack may use a different state, or deploy to a different account, region or server.
     MayRelocate,
     MayDelete,
+    /// The edit may replace an object that holds data or keys.
+    MayLoseData,
     MayReplace,
     Imports,
     Changes,
@@ -91,6 +94,8 @@ pub enum EditObstacle {
     SharedState,
     /// The edited provider configuration may deploy to a different account, region or server.
     ProviderTarget,
+    /// No check knows what the edited setting in the `terraform` block does.
+    UnknownSetting,
     /// No stack in the workspace calls the edited module.
     NoCaller,
 }
@@ -159,6 +164,13 @@ impl EditAudit<'_> {
                 subject,
                 EditEffect::MayRelocate,
                 Some(EditObstacle::ProviderTarget),
+            );
+        }
+        for name in self.list_unknown_settings() {
+            add(
+                format!("terraform.{name}"),
+                EditEffect::MayRelocate,
+                Some(EditObstacle::UnknownSetting),
             );
         }
         for target in imports {
@@ -260,6 +272,31 @@ impl EditAudit<'_> {
         let older = self.old.and_then(|it| it.unit.as_ref());
         let gap = self.stack.unit.iter().chain(older).find_map(|it| it.gap)?;
         self.stack.plan.is_none().then(|| gap.into())
+    }
+
+    /// Lists the edited settings in the `terraform` block. Those about storing the state only matter
+    /// if the stack reads another state, or another stack reads its own.
+    fn list_unknown_settings(&self) -> BTreeSet<Box<str>> {
+        let Some(old) = self.old else {
+            return BTreeSet::new();
+        };
+        let new = self.current();
+        let stacks = Versions::<&StackContext> {
+            old: &old.evaluation_context(),
+            new: self.stack,
+        };
+        let mut names = list_edited_settings(
+            stacks,
+            &self.files.find_input_edits(self.snapshot, old, new),
+        );
+        names.retain(|name| match &**name {
+            "backend" => self.others.may_read_state(new),
+            "encryption" => {
+                self.stack.state_readers().next().is_some() || self.others.may_read_state(new)
+            }
+            _ => true,
+        });
+        names
     }
 
     /// Lists the outputs that the stack starts reading from a state that no known stack owns.

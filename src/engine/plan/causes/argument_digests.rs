@@ -176,6 +176,9 @@ impl<'a> Digester<'a> {
             .filter(|it| is_wanted(it.effective_keyword()))
         {
             let digest = self.digest_nested_block(context, block, rest);
+            let labels = block.labels.iter().filter(|_| !block.is_dynamic());
+            let labels = labels.map(|it| hash(&*it.text));
+            let digest = digest.and_then(|it| combine(labels.chain([it])));
             parts.extend(digest.map(|it| (block.effective_keyword(), it)));
         }
         if !path.is_empty() {

@@ -429,7 +429,7 @@ fn edit_to_a_block_with_an_unknown_for_each_is_listed_as_not_checked() {
     repository.edit("a/main.tf", "shop-logs", "shop-audit");
     assert_eq!(
         list_unchecked(&repository),
-        ["(unknown value): may replace `aws_s3_bucket.logs` in stack `a`"]
+        ["(unknown value): may replace `aws_s3_bucket.logs` in stack `a`, losing its data"]
     );
 }
 

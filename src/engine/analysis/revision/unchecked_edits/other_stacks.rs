@@ -181,6 +181,22 @@ impl<'a> OtherStacks<'a> {
         (!stacks.is_empty()).then(|| EditObstacle::UsesInState(stacks.into_iter().collect()))
     }
 
+    /// Whether another stack reads the state of `owner`, or may do so unnoticed.
+    pub(super) fn may_read_state(&self, owner: &LazyStack) -> bool {
+        let is_read = |state| {
+            let mut indexes = self.snapshot.claim_indexes();
+            indexes.any(|it| !it.states.readers(state).is_empty())
+        };
+        let mut outputs = owner.module().into_iter().flat_map(|it| it.outputs.names());
+        self.snapshot
+            .claims
+            .facts(owner.id)
+            .state
+            .addresses()
+            .any(is_read)
+            || outputs.any(|name| self.may_read_unnoticed(owner, name))
+    }
+
     /// Whether another stack may read `output` through a state address that we couldn't match with
     /// `owner`.
     pub(super) fn may_read_unnoticed(&self, owner: &LazyStack, output: &str) -> bool {

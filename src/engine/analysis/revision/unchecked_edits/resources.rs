@@ -46,9 +46,8 @@ impl EditAudit<'_> {
             // declared.
             Action::Keep | Action::Unknown | Action::Replace | Action::Rename | Action::Destroy => {
                 let known = ResourceType::find(resource_type);
-                let is_needed = known.holds_data
-                    || known.loses.is_some()
-                    || self.has_consumers(&edit.address.to_string());
+                let is_needed =
+                    known.has_content() || self.has_consumers(&edit.address.to_string());
                 let uncertainty =
                     (edit.action == Action::Unknown && is_needed).then_some(GapReason::MayReplace);
                 match gap.or(uncertainty) {
@@ -166,12 +165,18 @@ pub(super) fn find_effect(stack: &Stack, edit: &ResourceEdit) -> EditEffect {
         let tree = stack.tree.as_deref();
         tree.is_some_and(|it| it.find_resource(&edit.address).is_some())
     };
+    let possible_replacement = if ResourceType::find(&edit.address.resource_type).is_irreplaceable()
+    {
+        EditEffect::MayLoseData
+    } else {
+        EditEffect::MayReplace
+    };
     match edit.action {
         Action::Destroy if is_declared() => EditEffect::DeletesInstances,
         Action::Unknown if edit.block.is_some() && !edit.arguments.is_empty() => {
-            EditEffect::MayReplace
+            possible_replacement
         }
-        Action::Update if !list_replacement_causes(edit).is_empty() => EditEffect::MayReplace,
+        Action::Update if !list_replacement_causes(edit).is_empty() => possible_replacement,
         action => action.into(),
     }
 }
