@@ -65,6 +65,7 @@ pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::unchecked_edits::{EditEffect, EditObstacle, UncheckedEdit};
 pub use revision::{AbsorbedStack, OlderSnapshot, find_absorbed_stacks, list_assumed_defaults};
 pub use scopes::has_same_login;
+pub use snapshot::added_comments::is_comment_added;
 pub use snapshot::bases::{BaseRevision, BaseRevisions};
 pub use snapshot::diff::SnapshotDiff;
 pub use snapshot::edits::{list_edits, locate_deletion, locate_edit};

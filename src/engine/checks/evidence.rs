@@ -4,6 +4,7 @@
 //! For a VPC that is about to be replaced, the evidence might be a data source in another stack,
 //! the age of that stack's state, and the `.tfvars` line that sets the new CIDR range.
 
+pub(crate) mod acceptance;
 pub(crate) mod anchors;
 pub(crate) mod calls;
 pub(crate) mod candidates;

@@ -19,30 +19,29 @@ pub(crate) mod baseline;
 pub(crate) mod edits;
 mod gaps;
 pub(crate) mod merged_branch;
+mod novelty;
 mod proofs;
 mod unversioned_files;
 
 use crate::remedies::confirm_advice;
 use assumptions::downgrade_if_consumers_unreadable;
-use std::collections::{BTreeSet, HashSet};
+use std::collections::BTreeSet;
 use std::iter::zip;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use gantrycd_analysis::{
-    Analyzer, BaseRevisions, OlderSnapshot, Snapshot, SnapshotDiff, StateContent,
-};
-use gantrycd_claims::{ConflictSubject, Harm, Timing};
-use gantrycd_inputs::project::{DEFAULT_WORKSPACE, FileVersions, WORKSPACE_FILE, Workspace};
+use gantrycd_analysis::{Analyzer, BaseRevisions, OlderSnapshot, Snapshot, SnapshotDiff};
+use gantrycd_inputs::project::{FileVersions, WORKSPACE_FILE, Workspace};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_plan::LazyStack;
 
-use crate::model::{Finding, codes};
+use crate::model::Finding;
 use crate::rules::inputs::unchecked_module::find_unchecked_modules;
 use crate::run::allow::is_accepted;
 use crate::run::{CheckRunner, FindingsByFile};
 use baseline::OlderFindings;
 use edits::drop_accepted_edits;
+use novelty::{is_due, is_in_base};
 use proofs::compare_with_proofs;
 
 pub use gaps::ComparisonGap;
@@ -113,8 +112,8 @@ impl Reviewer<'_> {
 
         let mut found = self.update_findings(all, &snapshot, &diff);
         // Apply `allow` comments again, since it takes the base revision to know which of them are
-        // on edited lines.
-        found.retain(|finding| !is_accepted(&snapshot, finding));
+        // on edited lines. Destructive findings have to wait until we know whether they are new.
+        found.retain(|finding| finding.is_destructive() || !is_accepted(&snapshot, finding));
         let (mut found, is_proven): (Vec<_>, Vec<_>) = compare_with_proofs(&snapshot, found, all)
             .into_iter()
             .unzip();
@@ -139,15 +138,18 @@ impl Reviewer<'_> {
         if let Some((files, known)) = unversioned.as_ref().zip(known_to_git) {
             files.mark_new(&snapshot, &known, &mut found, &mut is_known);
         }
-        let reviewed = found
-            .into_iter()
-            .enumerate()
-            .map(|(position, finding)| ReviewedFinding {
-                is_new: !is_old(older, &snapshot, &finding, is_known[position]),
-                is_proven: is_proven[position],
-                finding,
-            });
-        let mut findings = reviewed.collect();
+        let mut findings = Vec::new();
+        for ((mut finding, is_proven), is_known) in zip(zip(found, is_proven), is_known) {
+            let is_in_base = is_in_base(older, &snapshot, &finding, is_known);
+            finding.needs_new_comment = finding.is_destructive() && !is_in_base;
+            if !(finding.is_destructive() && is_accepted(&snapshot, &finding)) {
+                findings.push(ReviewedFinding {
+                    is_new: !is_in_base || is_due(older, &snapshot, &finding),
+                    is_proven,
+                    finding,
+                });
+            }
+        }
         drop_accepted_edits(&snapshot, &mut findings);
         self.relate_to_checkout(&snapshot, all, &mut findings);
         let marked = findings.iter_mut().map(|it| (&mut it.finding, it.is_new));
@@ -208,67 +210,6 @@ impl Reviewer<'_> {
         let mut all = current.clone();
         all.update_single_stack(snapshot, diff, self.editor);
         all.update_cross_stack(snapshot);
-        all.into_vec()
+        all.into_vec_with_accepted_losses()
     }
-}
-
-/// Whether a finding should be treated as predating the change. `is_known` says whether the base
-/// revision has an equivalent finding.
-fn is_old(older: &OlderSnapshot, snapshot: &Snapshot, finding: &Finding, is_known: bool) -> bool {
-    let was_shared = |conflict| older.was_shared(snapshot, conflict);
-    let mut conflict = finding.conflict.iter();
-    // This kind of conflict can only arise from the change, so an older finding at the same block
-    // is a different problem.
-    if conflict.any(|it| it.subject == ConflictSubject::FormerObject) {
-        return false;
-    }
-    // With stale state, the base can appear to abandon a state too, but at a different address.
-    let edits_address = |id| {
-        snapshot
-            .stacks
-            .get_lazy(id)
-            .is_some_and(|it| older.revision.edits_address(it))
-    };
-    if finding.code == codes::ABANDONED_STATE && finding.stack().is_some_and(edits_address) {
-        return false;
-    }
-    (is_known || finding.conflict.as_deref().is_some_and(was_shared))
-        && !finding.stops_apply()
-        && !is_harm_of_plan(snapshot, finding)
-        && !is_harm_of_new_workspace(older, snapshot, finding)
-}
-
-/// Whether an edited Terraform workspace destroys something with its first apply. Creating a
-/// workspace isn't a change in Git, so no earlier review has seen that.
-fn is_harm_of_new_workspace(older: &OlderSnapshot, snapshot: &Snapshot, finding: &Finding) -> bool {
-    let losses = finding
-        .conflict
-        .iter()
-        .filter(|it| it.harm == Some(Harm::Destroys));
-    let causes = losses.flat_map(|it| it.causes.iter());
-    let mut stacks = causes.filter_map(|it| snapshot.stacks.get_lazy(it.stack));
-    stacks.any(|stack| {
-        *stack.workspace != *DEFAULT_WORKSPACE
-            && older.revision.edits(stack.id)
-            && StateContent::new(stack) == StateContent::Empty
-    })
-}
-
-/// Whether the data loss or breaking change comes from a stack with a saved plan. This excludes
-/// stacks that already overwrite each other, since they do so regardless of the plan.
-fn is_harm_of_plan(snapshot: &Snapshot, finding: &Finding) -> bool {
-    if finding.is_data_loss() {
-        return finding
-            .involved_stacks()
-            .any(|id| snapshot.stacks.lazy(id).plan.is_some());
-    }
-    let Some(conflict) = finding.conflict.as_ref().filter(|it| it.harm.is_some()) else {
-        return false;
-    };
-    let new = conflict.consumers.iter().filter(|consumer| consumer.is_new);
-    let parties = conflict.causes.iter().chain(new.map(|it| &it.party));
-    let stacks: HashSet<_> = parties.map(|party| party.stack).collect();
-    let mut stacks = stacks.iter().filter_map(|id| snapshot.stacks.get_lazy(*id));
-    (!conflict.is_mutual() || conflict.timing == Timing::AfterApply)
-        && stacks.any(|stack| stack.plan.is_some())
 }

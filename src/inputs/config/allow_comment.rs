@@ -39,23 +39,26 @@ pub struct AllowComment {
     /// finding codes.
     pub codes: Vec<Span>,
     /// The comment applies to findings that start within this span.
-    scope: Span,
+    pub scope: Span,
     /// The largest `scope.end` among this comment and all earlier ones. Scopes can nest, so this is
     /// what makes a binary search possible.
     furthest_end: u32,
 }
 
 impl ConfigFile {
-    /// Whether an allow comment suppresses a finding with `code` that starts at byte `offset`.
-    pub fn allows(&self, code: &str, offset: u32) -> bool {
+    /// Lists the allow comments that suppress a finding with `code` that starts at byte `offset`.
+    pub fn find_allow_comments<'a>(
+        &'a self,
+        code: &'a str,
+        offset: u32,
+    ) -> impl Iterator<Item = &'a AllowComment> {
         let comments = self.allow_comments();
         let first = comments.partition_point(|comment| comment.furthest_end < offset);
+        let names_code = move |span: &Span| self.source().slice(*span) == code;
         comments[first..]
             .iter()
-            .take_while(|comment| comment.scope.start <= offset)
-            .filter(|comment| comment.scope.touches(offset))
-            .flat_map(|comment| &comment.codes)
-            .any(|span| self.source().slice(*span) == code)
+            .take_while(move |comment| comment.scope.start <= offset)
+            .filter(move |it| it.scope.touches(offset) && it.codes.iter().any(names_code))
     }
 
     /// Returns the spans of the blocks and the argument that contain byte `offset`, outermost
@@ -80,7 +83,7 @@ impl ConfigFile {
     }
 }
 
-pub(super) fn find_allow_comments(file: &ConfigFile) -> Box<[AllowComment]> {
+pub(super) fn parse_allow_comments(file: &ConfigFile) -> Box<[AllowComment]> {
     let syntax = if file.mentions.contains(Topic::AllowComment) {
         file.syntax()
     } else {

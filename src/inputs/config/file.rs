@@ -20,7 +20,7 @@ use gantrycd_language::syntax::{
 };
 use smallvec::SmallVec;
 
-use super::allow_comment::{AllowComment, find_allow_comments};
+use super::allow_comment::{AllowComment, parse_allow_comments};
 use super::block::{BlockHeader, HeaderLabel};
 use super::block_outline::{BlockOutline, BlockOutlines};
 use super::body_cache::BodyCache;
@@ -167,7 +167,7 @@ impl ConfigFile {
     /// Returns the comments that suppress findings, in source order. JSON and YAML files have none.
     pub fn allow_comments(&self) -> &[AllowComment] {
         self.allow_comments
-            .get_or_init(|| find_allow_comments(self))
+            .get_or_init(|| parse_allow_comments(self))
     }
 
     /// Returns the parsed value of a YAML file, or `None` for other formats.

@@ -22,6 +22,7 @@ use std::mem::take;
 use gantrycd_base::limits::Limit;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::{Address, ProviderRules};
+use gantrycd_inputs::config::{AllowComment, ConfigFile};
 use gantrycd_inputs::project::{NodeId, OtherClaim, StackId, StateAddress, is_editable};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::moves::{
@@ -32,9 +33,11 @@ use gantrycd_plan::{LazyStack, Limited};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::abandoned_states::{find_abandoned_copy, is_one_of_several_sources};
+use super::origins::is_removed_in_base;
 use crate::model::TruncatedSearches;
 use crate::scopes::may_share_scope;
 use crate::snapshot::Snapshot;
+use crate::snapshot::added_comments::is_comment_added;
 use matching::{Candidate, StacksByNameWord, choose_candidates};
 
 pub use stack_move::StackMove;
@@ -59,19 +62,24 @@ pub(crate) fn find_stack_moves(
     truncated
         .0
         .retain(|search| has_unpaired_rows(snapshot, search.stack, &moves));
-    for StackMove {
-        to,
-        objects,
-        accepted,
-        ..
-    } in &mut moves
-    {
-        accepted.extend(objects.extract_if(.., |object| {
-            object.arrival != DestinationAction::Imported
-                && allows_new_object(snapshot, *to, &object.new_address)
-        }));
+    for found in &mut moves {
+        let objects = take(&mut found.objects).into_iter();
+        (found.accepted, found.objects) = objects.partition(|it| is_accepted(snapshot, found, it));
     }
     moves
+}
+
+/// Whether an `allow` comment accepts that `object` is created again instead of being imported. If
+/// the change under review destroys the object, it has to add the comment too.
+fn is_accepted(snapshot: &Snapshot, found: &StackMove, object: &MovedObject) -> bool {
+    let is_new_loss = || {
+        snapshot.revision.is_some()
+            && object.is_destroyed
+            && !is_removed_in_base(snapshot, found.old_row(object))
+    };
+    object.arrival != DestinationAction::Imported
+        && list_move_comments(snapshot, found.to, &object.new_address)
+            .any(|(file, comment)| is_comment_added(snapshot, file, comment) || !is_new_loss())
 }
 
 /// Whether an object may be leaving `stack` without a known destination. If other fingerprints have
@@ -429,11 +437,21 @@ fn may_be_one_stack(snapshot: &Snapshot, from: StackId, to: StackId) -> bool {
 /// Whether an `allow` comment accepts that the resource creates a new object instead of importing
 /// the old one.
 pub(crate) fn allows_new_object(snapshot: &Snapshot, stack: StackId, address: &Address) -> bool {
-    let locations = declaration_locations(snapshot, stack, address);
-    locations.iter().any(|Location { path, span }| {
-        snapshot
-            .file(path)
-            .is_some_and(|file| file.allows(UNFINISHED_MOVE, span.start))
+    list_move_comments(snapshot, stack, address)
+        .next()
+        .is_some()
+}
+
+fn list_move_comments<'a>(
+    snapshot: &'a Snapshot,
+    stack: StackId,
+    address: &Address,
+) -> impl Iterator<Item = (&'a ConfigFile, &'a AllowComment)> + use<'a> {
+    let locations = declaration_locations(snapshot, stack, address).into_iter();
+    let lines = locations.filter_map(|it| Some((&**snapshot.file(&it.path)?, it.span.start)));
+    lines.flat_map(|(file, offset)| {
+        let comments = file.find_allow_comments(UNFINISHED_MOVE, offset);
+        comments.map(move |comment| (file, comment))
     })
 }
 

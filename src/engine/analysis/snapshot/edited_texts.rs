@@ -267,7 +267,10 @@ impl Hunk {
 
 /// Returns the keyword and labels that identify a block. `removed` and `moved` blocks have no
 /// labels, so the text of their `from` argument is used instead.
-fn list_header_tokens<'a>(file: &'a ConfigFile, block: &BlockHeader<'a>) -> Vec<&'a str> {
+pub(super) fn list_header_tokens<'a>(
+    file: &'a ConfigFile,
+    block: &BlockHeader<'a>,
+) -> Vec<&'a str> {
     let mut words = vec![block.keyword];
     words.extend(block.labels.iter().map(|label| label.text));
     if matches!(block.keyword, "removed" | "moved")

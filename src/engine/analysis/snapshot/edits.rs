@@ -23,7 +23,7 @@ use crate::snapshot::Snapshot;
 /// line. Cheap to clone.
 #[derive(Clone, Default)]
 pub(crate) struct Edits {
-    unsaved: EditedTexts,
+    pub(super) unsaved: EditedTexts,
     /// The edits since the base revision, or `None` if there is no base.
     since_base: Option<EditedTexts>,
 }
@@ -225,7 +225,7 @@ impl Snapshot {
 
     /// Returns the files that changed since the base revision, whether that comes from the editor
     /// or from the command line.
-    fn changed_texts(&self) -> Option<&EditedTexts> {
+    pub(super) fn changed_texts(&self) -> Option<&EditedTexts> {
         let since_revision = self.revision.as_ref().map(|it| &it.edited_files);
         self.edits.since_base.as_ref().or(since_revision)
     }

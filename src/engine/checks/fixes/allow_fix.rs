@@ -11,22 +11,17 @@
 //! The comment has no effect on the apply: Terraform still replaces the VPC that another stack
 //! reads.
 
+use std::collections::BTreeSet;
+
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
 use gantrycd_claims::Harm;
-use gantrycd_inputs::config::ALLOW;
+use gantrycd_inputs::config::{ALLOW, ConfigFile};
 use gantrycd_language::eval::Location;
 
+use super::forget_fix::append_block;
 use super::indent_before;
 use crate::model::{Edit, Finding, Fix, FixKind};
-
-/// Builds a fix that adds one comment suppressing all the `codes` caused by an edit. Since this
-/// resolves nothing, it is only offered in editors.
-pub(crate) fn acceptance_fix(snapshot: &Snapshot, location: &Location, codes: &str) -> Option<Fix> {
-    let edit = insert_comment(snapshot, location, codes)?;
-    let fix = Fix::new("Suppress this finding with a comment", vec![edit]);
-    Some(fix.with_kind(FixKind::Comment).with_stack_count(snapshot))
-}
 
 /// Builds a fix that suppresses a finding with a comment. Checks list it after their real fixes.
 ///
@@ -44,7 +39,7 @@ pub(crate) fn allow_fix(
         return None;
     }
     let code = finding.code;
-    let edit = insert_comment(snapshot, location, code)?;
+    let edit = insert_comment(snapshot, location, &format!("# {ALLOW} {code}"))?;
     Some(
         Fix::new(format!("Suppress {code} here with a comment"), vec![edit])
             .with_kind(FixKind::Comment),
@@ -53,7 +48,11 @@ pub(crate) fn allow_fix(
 
 /// Inserts the comment above the innermost argument or block that starts its own line, which keeps
 /// it out of heredocs.
-fn insert_comment(snapshot: &Snapshot, location: &Location, code: &str) -> Option<Edit> {
+pub(crate) fn insert_comment(
+    snapshot: &Snapshot,
+    location: &Location,
+    comment: &str,
+) -> Option<Edit> {
     let file = snapshot.file(&location.path)?;
     let source = file.syntax()?.source();
     file.items_at(location.span.start)
@@ -62,7 +61,22 @@ fn insert_comment(snapshot: &Snapshot, location: &Location, code: &str) -> Optio
         .find_map(|item| {
             let indent = indent_before(source, item.start)?;
             let line_start = Span::empty_at(source.line_start(item.start) as usize);
-            let comment = format!("{indent}# {ALLOW} {code}{}", source.line_ending());
-            Some(Edit::new(Location::new(&file.path, line_start), comment))
+            let line = format!("{indent}{comment}{}", source.line_ending());
+            Some(Edit::new(Location::new(&file.path, line_start), line))
         })
+}
+
+/// Appends a `removed` block for each deleted block in `addresses`, with `comment` above it. The
+/// blocks destroy their objects, just as the deletion does.
+pub(crate) fn insert_removed_blocks(
+    file: &ConfigFile,
+    addresses: &BTreeSet<String>,
+    comment: &str,
+) -> Edit {
+    let blocks = addresses.iter().map(|from| {
+        format!(
+            "{comment}\nremoved {{\n  from = {from}\n  lifecycle {{\n    destroy = true\n  }}\n}}"
+        )
+    });
+    append_block(file, &Vec::from_iter(blocks).join("\n\n"))
 }

@@ -80,6 +80,9 @@ pub struct Finding {
     /// Whether the finding depends on a stack that may never be deployed. If so, settings can't
     /// raise its severity.
     pub(crate) is_tentative: bool,
+    /// Whether the change under review introduces this destructive finding, so that only an `allow`
+    /// comment from the same change can suppress it.
+    pub(crate) needs_new_comment: bool,
     pub(crate) fix_data: FixData,
     pub(crate) remedy: Remedy,
     /// The symlink through which a stack uses the file, if `location` was rewritten to the
@@ -143,6 +146,7 @@ impl Check {
             moved_stacks: Vec::new(),
             has_custom_severity: false,
             is_tentative: false,
+            needs_new_comment: false,
             fix_data: FixData::None,
             remedy: Remedy::Plain,
             link: None,

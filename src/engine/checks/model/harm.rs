@@ -59,6 +59,16 @@ impl Finding {
         self.is_cause() || self.harm() > Some(Harm::Overwrites) || self.is_data_loss()
     }
 
+    /// Whether the next apply loses data or state, or takes something away from another stack.
+    pub fn is_destructive(&self) -> bool {
+        let losses = [
+            codes::DATA_LOSS,
+            codes::DESTROYS_PARENT,
+            codes::ABANDONED_STATE,
+        ];
+        self.harm() >= Some(Harm::Breaks) || losses.contains(&self.code)
+    }
+
     /// Returns the effect that the next apply has on another stack. For a missing output, this is
     /// only set on the owner's finding, since the consumer's finding is just a warning.
     pub fn harm(&self) -> Option<Harm> {

@@ -109,6 +109,12 @@ impl Text {
             .extend(notes.map(|note| FindingNote { visibility, ..note }));
     }
 
+    /// Replaces the note that says how to accept the finding.
+    pub(crate) fn set_acceptance(&mut self, note: Option<String>) {
+        (self.notes).retain(|it| it.visibility != NoteVisibility::Acceptance);
+        self.add_notes(NoteVisibility::Acceptance, note);
+    }
+
     /// Adds a note that explains why the finding may be wrong.
     pub fn add_caveat(&mut self, note: impl Into<FindingNote>) {
         self.add_notes(NoteVisibility::Caveat, [note]);

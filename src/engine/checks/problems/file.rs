@@ -240,7 +240,7 @@ fn join<'a>(snapshot: &Snapshot, mut marks: Vec<&Mark<'a>>) -> Problem<'a> {
         .iter()
         .map(|mark| FindingGroup::alone(mark.anchor.finding))
         .collect();
-    let mut problem = Problem::for_cause(anchors, parts, "this line");
+    let mut problem = Problem::for_cause(anchors, parts);
     problem.severity = severity;
     problem.location = narrow(snapshot, &problem.anchors[0]);
     problem.counted_harm = marks
@@ -250,6 +250,7 @@ fn join<'a>(snapshot: &Snapshot, mut marks: Vec<&Mark<'a>>) -> Problem<'a> {
         .max();
     name_deleted_block(&mut problem);
     problem.name_stack(snapshot);
+    problem.offer_acceptance(snapshot);
     problem
 }
 

@@ -15,9 +15,11 @@ use gantrycd_language::eval::Location;
 
 use super::joined::join_texts;
 use super::summary::{MessageKind, describe_problem, sort_worst_first};
+use crate::evidence::acceptance::Acceptance;
 use crate::evidence::anchors::{Anchor, Role};
 use crate::evidence::sides::FindingGroup;
-use crate::fixes::allow_fix::acceptance_fix;
+use crate::model::causes::{ChangeVerb, Impact};
+use crate::model::steps::{Backend, Step};
 use crate::model::{Finding, Fix, RelatedLocation, Severity, Text, codes};
 use crate::run::moved_objects::is_resolved_by_move;
 
@@ -36,6 +38,7 @@ pub struct Problem<'a> {
     /// The findings, most severe first. Never empty.
     pub parts: Vec<FindingGroup<'a>>,
     pub(super) message_kind: MessageKind,
+    acceptance: Option<Acceptance>,
     /// The worst impact on another stack, for use in totals. `None` if there is none, or if the
     /// editor counts it at a more likely cause.
     pub counted_harm: Option<Harm>,
@@ -44,7 +47,10 @@ pub struct Problem<'a> {
 impl<'a> Problem<'a> {
     /// Creates a problem from a single part of a larger one, using the check's original message.
     pub fn for_part(part: FindingGroup<'a>) -> Self {
-        Self::at(Anchor::own(part.main), vec![part])
+        let mut problem = Self::at(Anchor::own(part.main), vec![part]);
+        // The larger problem already says how to accept all of its parts.
+        problem.text.set_acceptance(None);
+        problem
     }
 
     /// Creates a problem that shows a single finding at one of its locations.
@@ -61,17 +67,13 @@ impl<'a> Problem<'a> {
             anchors: vec![anchor],
             parts,
             message_kind: MessageKind::Finding,
+            acceptance: None,
             counted_harm: None,
         }
     }
 
-    /// Combines anchors that share a cause into one problem. `comment_target` tells the user where
-    /// an `allow` comment would go, such as "this line".
-    pub(super) fn for_cause(
-        mut anchors: Vec<Anchor<'a>>,
-        parts: Vec<FindingGroup<'a>>,
-        comment_target: &str,
-    ) -> Self {
+    /// Combines anchors that share a cause into one problem.
+    pub(super) fn for_cause(mut anchors: Vec<Anchor<'a>>, parts: Vec<FindingGroup<'a>>) -> Self {
         let all = anchors.clone();
         anchors.retain(|anchor| {
             !matches!(anchor.role, Role::Edit) || !all.iter().any(|own| repeats(anchor, own))
@@ -79,7 +81,7 @@ impl<'a> Problem<'a> {
         sort_worst_first(&mut anchors);
         let mut problem = Self::at(anchors[0].clone(), parts);
         if anchors[0].impact().is_some() {
-            (problem.text, problem.message_kind) = describe_problem(&anchors, comment_target);
+            (problem.text, problem.message_kind) = describe_problem(&anchors);
         } else if anchors.len() > 1 {
             problem.text = join_texts(&anchors);
         }
@@ -99,7 +101,7 @@ impl<'a> Problem<'a> {
     /// Whether the message is a summary instead of a check's own wording. If so, its notes name the
     /// affected stacks.
     pub fn is_summary(&self) -> bool {
-        matches!(self.message_kind, MessageKind::Summary { .. })
+        self.message_kind == MessageKind::Summary
     }
 
     /// Whether the message omits some of the findings or their locations.
@@ -118,19 +120,58 @@ impl<'a> Problem<'a> {
         self.main().code == codes::UNUSED_IGNORE
     }
 
-    /// Builds a fix that suppresses the problem with an `allow` comment. Only available for
-    /// summaries and replacements that a single comment can suppress.
+    /// Builds a fix that suppresses the problem with `allow` comments, if the message offers that.
     pub fn acceptance_fix(&self, snapshot: &Snapshot) -> Option<Fix> {
-        let (MessageKind::Summary { acceptable_codes }
-        | MessageKind::Replacement { acceptable_codes }) = &self.message_kind
-        else {
-            return None;
+        self.acceptance.as_ref()?.to_fix(snapshot)
+    }
+
+    /// Says how to accept the problem if it may be intended. Call this once its location is final.
+    pub(super) fn offer_acceptance(&mut self, snapshot: &Snapshot) {
+        if !self.may_be_intended() {
+            // Withdraw the finding's own note, which can't know about the rest of the problem.
+            if self.main().is_data_loss() {
+                self.text.set_acceptance(None);
+            }
+            return;
+        }
+        self.acceptance = Acceptance::find(snapshot, &self.anchors);
+        let note = match &self.acceptance {
+            Some(acceptance) => Some(acceptance.describe(snapshot, Some(&self.location))),
+            None if self.main().is_data_loss() => {
+                Some("if this is intended, pass `--exclude data-loss` for this change".to_owned())
+            }
+            None => None,
         };
-        acceptance_fix(
-            snapshot,
-            &self.anchors[0].location,
-            acceptable_codes.as_ref()?,
-        )
+        self.text.set_acceptance(note);
+    }
+
+    /// Whether the problem loses data, or comes from an edit that breaks other stacks in a way that
+    /// they can recover from. For milder impacts, the check offers its own suppression fix.
+    fn may_be_intended(&self) -> bool {
+        let findings = || self.anchors.iter().map(|anchor| anchor.finding);
+        // An object that another stack also manages isn't this stack's to give up, and neither is
+        // one in someone else's state.
+        let is_in_other_state = |it: &Finding| {
+            matches!(
+                it.text.step(),
+                Some(Step::Backend(Backend::RestoreAddress(_)))
+            )
+        };
+        if findings().any(|it| it.is_loss_of_shared_object() || is_in_other_state(it)) {
+            return false;
+        }
+        if findings().any(|it| it.is_data_loss() && it.severity >= Severity::Warning) {
+            return true;
+        }
+        let change = self.anchors[0].impact().map(Impact::first);
+        change.is_some_and(|change| {
+            let is_replacement =
+                change.verb == ChangeVerb::Replace && self.main().harm() > Some(Harm::Overwrites);
+            (self.is_summary() || is_replacement)
+                && change.deleted.is_none()
+                && change.verb != ChangeVerb::Create
+                && !self.main().is_about_order()
+        })
     }
 
     /// Prefixes the title with the stack's name if several stacks use the file, to make clear whose

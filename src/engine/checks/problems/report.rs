@@ -77,6 +77,7 @@ impl<'a> ReportProblems<'a> {
             let mut problem = self.join([first].into_iter().chain(others).cloned().collect());
             problem.add_users_of_move(&users_of_moves);
             problem.point_at_deletion(self.snapshot);
+            problem.offer_acceptance(self.snapshot);
             problems.push(problem);
         }
         problems
@@ -127,15 +128,7 @@ impl<'a> ReportProblems<'a> {
                 None => self.anchor_of_cause(finding),
             })
             .collect();
-        let is_acceptable_at_line = anchors
-            .iter()
-            .all(|anchor| anchor.list_lines(self.snapshot).contains(line));
-        let comment_target = if is_acceptable_at_line {
-            "this line"
-        } else {
-            "this block"
-        };
-        let mut problem = Problem::for_cause(anchors, parts, comment_target);
+        let mut problem = Problem::for_cause(anchors, parts);
         problem.location = line.clone();
         problem.name_stack(self.snapshot);
         problem

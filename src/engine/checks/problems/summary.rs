@@ -18,7 +18,6 @@ use gantrycd_base::text::{count_noun, describe_stacks, join_briefly};
 use gantrycd_claims::Harm;
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_identity::{Address, ResourceType};
-use gantrycd_inputs::config::ALLOW;
 use gantrycd_inputs::project::StackId;
 
 use super::effects::{Effect, ObjectList, StackEffects, loses_only_by_cascade};
@@ -50,18 +49,11 @@ struct ProblemSummary<'a> {
 }
 
 /// How a problem's message was produced.
-#[derive(Clone)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum MessageKind {
     /// The message is that of the first finding.
     Finding,
-    /// The message is that of a single finding about a replaced object. `acceptable_codes` has the
-    /// same meaning as in `Summary`.
-    Replacement { acceptable_codes: Option<Box<str>> },
-    Summary {
-        /// The check codes for an `allow` comment that suppresses the problem, or `None` if a
-        /// single comment can't.
-        acceptable_codes: Option<Box<str>>,
-    },
+    Summary,
 }
 
 /// Sorts anchors so that the finding which should determine the problem's wording comes first.
@@ -79,8 +71,7 @@ pub(super) fn sort_worst_first(anchors: &mut [Anchor]) {
 }
 
 /// Writes one message for anchors that share a cause. The first anchor must have an `Impact`.
-/// `comment_target` tells the user where an `allow` comment would go, such as "this line".
-pub(super) fn describe_problem(anchors: &[Anchor], comment_target: &str) -> (Text, MessageKind) {
+pub(super) fn describe_problem(anchors: &[Anchor]) -> (Text, MessageKind) {
     let parts: Vec<_> = anchors
         .iter()
         .filter_map(|anchor| Some((anchor.finding, anchor.impact()?)))
@@ -93,6 +84,8 @@ pub(super) fn describe_problem(anchors: &[Anchor], comment_target: &str) -> (Tex
         _ => false,
     };
     let of_object = harms.iter().min_by_key(|(_, harm)| harm.own.is_output);
+    // If the loss is worse than any effect on other stacks, the title states it instead.
+    let of_object = of_object.filter(|_| !main.is_data_loss());
     let loss_note = of_object.and_then(|(_, harm)| describe_losses(&losses, harm));
     // Next to a warning about apply order, the data loss would otherwise seem avoidable.
     let loss_note = loss_note.map(|note| {
@@ -107,15 +100,6 @@ pub(super) fn describe_problem(anchors: &[Anchor], comment_target: &str) -> (Tex
         if let Some(note) = loss_note {
             text.add_essential(note);
         }
-        // For milder impacts, the check offers its own suppression fix. Suppressing data loss must
-        // not be one click away.
-        if losses.is_empty()
-            && main.harm() > Some(Harm::Overwrites)
-            && parts[0].1.first().verb == ChangeVerb::Replace
-        {
-            let acceptable_codes = ProblemSummary::new(anchors, parts).list_acceptable_codes();
-            return (text, MessageKind::Replacement { acceptable_codes });
-        }
         return (text, MessageKind::Finding);
     }
     let mut conflicts = parts.iter().filter_map(|(it, _)| it.conflict.as_deref());
@@ -127,10 +111,6 @@ pub(super) fn describe_problem(anchors: &[Anchor], comment_target: &str) -> (Tex
     let failures = summary.describe_failures();
     let has_result = !failures.is_empty() || loss_note.is_some();
     let worst_effect = (!has_result && !effects.is_empty()).then(|| effects.remove(0));
-    let acceptable_codes = summary.list_acceptable_codes();
-    let acceptance = acceptable_codes.as_ref().map(|codes| {
-        format!("if this is intended, suppress it with `# {ALLOW} {codes}` above {comment_target}")
-    });
     let mut text = Text {
         title: summary.title(),
         label: Some(summary.label()),
@@ -146,8 +126,7 @@ pub(super) fn describe_problem(anchors: &[Anchor], comment_target: &str) -> (Tex
         failures.into_iter().chain(loss_note),
     );
     text.notes.extend(summary.caveats());
-    text.add_notes(NoteVisibility::Reports, acceptance);
-    (text, MessageKind::Summary { acceptable_codes })
+    (text, MessageKind::Summary)
 }
 
 fn has_only_weak_uses(finding: &Finding) -> bool {
@@ -207,9 +186,9 @@ fn hold_data<'a>(losses: impl Iterator<Item = &'a (&'a Finding, &'a Impact)>) ->
 impl<'a> ProblemSummary<'a> {
     fn new(anchors: &'a [Anchor<'a>], parts: Vec<(&'a Finding, &'a Impact)>) -> Self {
         // If other stacks are affected, the title only covers the objects they need, and leaves out
-        // plain data loss.
-        let has_harm = parts.iter().any(|(it, _)| !it.is_data_loss());
-        let may_lead = |finding: &Finding| finding.is_data_loss() != has_harm;
+        // plain data loss, unless that is more severe.
+        let is_about_loss = parts[0].0.is_data_loss();
+        let may_lead = |finding: &Finding| finding.is_data_loss() == is_about_loss;
         let verb = parts
             .iter()
             .find(|(it, _)| may_lead(it))
@@ -301,11 +280,16 @@ impl<'a> ProblemSummary<'a> {
             0..=2 => describe_stacks(consumers.iter()),
             count => count_noun(count, "stack"),
         };
-        let relation = match self.effects.worst() {
+        let losses = self.parts.iter().filter(|(it, _)| it.is_data_loss());
+        let relation = match self
+            .effects
+            .worst()
+            .filter(|_| !self.parts[0].0.is_data_loss())
+        {
             None if objects.len() == 1 => {
                 return format!("{actor} {verb} {things}, and data is lost");
             }
-            None if hold_data(self.parts.iter()) => {
+            None if hold_data(losses) => {
                 return format!("{actor} {verb} {things}, and their contents are lost");
             }
             None => return format!("{actor} {verb} {things}, which can't be undone"),
@@ -443,32 +427,6 @@ impl<'a> ProblemSummary<'a> {
             widen_step(step, &findings, self.effects.stacks());
         }
         Some(help)
-    }
-
-    /// Whether the apply destroys an object that another stack also manages. We never offer to
-    /// suppress that.
-    fn has_shared_object(&self) -> bool {
-        self.parts
-            .iter()
-            .any(|(finding, _)| finding.is_loss_of_shared_object())
-    }
-
-    fn list_acceptable_codes(&self) -> Option<Box<str>> {
-        let is_acceptable = !self.has_shared_object()
-            && self.first().deleted.is_none()
-            && self.first().verb != ChangeVerb::Create
-            && self.effects.worst() != Some(Effect::ComesFirst);
-        if !is_acceptable {
-            return None;
-        }
-        let findings = self.parts.iter().filter(|(it, _)| !it.is_about_order());
-        let codes = findings
-            .map(|(it, _)| it.code)
-            .collect::<BTreeSet<_>>()
-            .into_iter()
-            .collect::<Vec<_>>()
-            .join(", ");
-        Some(codes.into())
     }
 
     /// Collects the related locations, which are mostly affected consumers. They are interleaved so

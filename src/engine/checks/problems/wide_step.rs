@@ -32,6 +32,12 @@ pub(super) fn widen_step(step: &mut Step, findings: &[&Finding], affected: Vec<S
             *consumers = affected;
             *has_data |= findings.iter().any(|it| it.is_data_loss());
         }
+        Step::Revise(Revise {
+            revision: revision @ Revision::Revert,
+            ..
+        }) if findings.iter().any(|it| it.parties != findings[0].parties) => {
+            *revision = Revision::RevertAll;
+        }
         Step::TakeFix(TakeFix::Move {
             place,
             related,

@@ -29,7 +29,7 @@ use gantrycd_plan::Action;
 use super::shared_object::{MAX_EXAMINED_ROWS, is_keeper};
 use crate::fixes::move_fix::DirectoryMove;
 use crate::model::steps::{Backend, Investigate, Revise, Step};
-use crate::model::{Finding, Help, Remedy, Severity};
+use crate::model::{Finding, Help, Remedy};
 
 /// Why a removal may not be the user's own edit.
 enum MissingProof {
@@ -150,10 +150,7 @@ fn require_proof(snapshot: &Snapshot, finding: &mut Finding) {
             }
             MissingProof::OtherState(stack) => {
                 finding.text.set_step(Backend::RestoreAddress(stack));
-                if finding.is_data_loss() && !finding.has_custom_severity {
-                    // The data is not the stack's own.
-                    finding.severity = finding.severity.max(Severity::Warning);
-                }
+                finding.text.set_acceptance(None);
             }
         }
     }

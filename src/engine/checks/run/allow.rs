@@ -13,11 +13,13 @@
 //!
 //! A finding can involve several *parties* (resource instances or stacks). A comment on a module
 //! call or a cause only applies to the party there, so each of them needs its own.
+//!
+//! A comment accepts one change. If the change under review introduces a destructive finding, the
+//! comments that the base revision already has don't count.
 
-use gantrycd_analysis::{Snapshot, locate_edit};
-use gantrycd_base::text::Span;
+use gantrycd_analysis::{Snapshot, is_comment_added};
 use gantrycd_claims::{AffectedConsumers, ConflictSubject, RowOrStack};
-use gantrycd_inputs::config::AllowComment;
+use gantrycd_inputs::config::{AllowComment, ConfigFile};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 
@@ -146,11 +148,7 @@ fn is_accepted_at_other_side(snapshot: &Snapshot, finding: &Finding) -> bool {
         .iter()
         .map(|related| &related.location)
         .chain(&backend)
-        .any(|line| {
-            list_comments_beside(snapshot, &[finding.code], line)
-                .iter()
-                .any(|comment| is_new(snapshot, comment))
-        })
+        .any(|line| has_new_comment_beside(snapshot, &[finding.code], line))
 }
 
 /// Returns the other stack if the finding is one of a pair that describes the same move or shared
@@ -173,77 +171,78 @@ pub(crate) fn locate_backend(snapshot: &Snapshot, stack: StackId) -> Option<Loca
 }
 
 fn has_comment(snapshot: &Snapshot, anchor: &Anchor) -> bool {
-    anchor
-        .list_lines(snapshot)
+    let mut lines = anchor.list_lines(snapshot);
+    lines.extend(list_formerly_edited_lines(snapshot, anchor));
+    lines
         .iter()
         .any(|line| is_allowed_at(snapshot, anchor.finding, line))
 }
 
-fn is_allowed_at(snapshot: &Snapshot, finding: &Finding, line: &Location) -> bool {
-    let Some(file) = snapshot.file(&line.path) else {
-        return false;
-    };
-    let is_deletion =
-        line.span.is_empty() && (finding.conflict.is_some() || finding.is_data_loss());
-    let codes = list_codes(finding, is_deletion);
-    if !is_deletion {
-        return codes.iter().any(|code| file.allows(code, line.span.start));
-    }
-    // When a block is deleted, another one moves up to its line. An existing comment on that block
-    // must not suppress the deletion, unless it is really the same block with a new name.
-    list_comments_beside(snapshot, codes, line)
-        .iter()
-        .any(|comment| {
-            is_new(snapshot, comment)
-                || file.block_at(line.span.start).is_some_and(|block| {
-                    let label = Span {
-                        start: block.header.start + 1,
-                        ..block.header
-                    };
-                    block.header.start == line.span.start
-                        && is_new(snapshot, &Location::new(&line.path, label))
-                })
-        })
-}
-
-/// Lists the `allow` comments that name one of `codes` and are separated from `line` by nothing but
-/// blank lines and other comments.
-fn list_comments_beside(snapshot: &Snapshot, codes: &[&str], line: &Location) -> Vec<Location> {
-    let Some(file) = snapshot.file(&line.path) else {
+/// Lists the commented lines in the block of a loss that is already pending in the base revision.
+/// The diff no longer shows which line caused it, so a comment on any of them has to count.
+fn list_formerly_edited_lines(snapshot: &Snapshot, anchor: &Anchor) -> Vec<Location> {
+    let finding = anchor.finding;
+    let is_pending =
+        snapshot.revision.is_some() && finding.is_destructive() && !finding.needs_new_comment;
+    let block = (is_pending && !anchor.location.span.is_empty())
+        .then(|| snapshot.block_at(&anchor.location))
+        .flatten()
+        .filter(|it| anchor.is_own() || it.header_location() == anchor.location);
+    let Some(block) = block else {
         return Vec::new();
     };
-    let source = file.source();
-    let is_beside = |comment: &AllowComment| {
-        let start = source.line_start(comment.keyword.start.min(line.span.start));
-        let end = source
-            .line_start(comment.keyword.start)
-            .max(line.span.start);
-        // A cross-stack finding can be older than the file's text, so its offsets may be invalid.
-        source
-            .text()
-            .get(start as usize..end as usize)
-            .is_some_and(|between| {
-                between
-                    .lines()
-                    .all(|text| text.trim().is_empty() || text.trim_start().starts_with(['#', '/']))
-            })
-    };
-    file.allow_comments()
-        .iter()
-        .filter(|comment| {
-            comment
-                .codes
-                .iter()
-                .any(|code| codes.contains(&source.slice(*code)))
-                && is_beside(comment)
-        })
-        .map(|comment| Location::new(&line.path, comment.keyword))
+    let comments = block.file.allow_comments().iter();
+    comments
+        .filter(|it| block.block().span.contains(it.keyword))
+        .map(|it| Location::new(&block.file.path, it.keyword))
         .collect()
 }
 
-/// Whether the text at a location was written in the editor or as part of the change under review.
-fn is_new(snapshot: &Snapshot, text: &Location) -> bool {
-    snapshot.is_typed(text) || locate_edit(snapshot, text).is_some()
+fn is_allowed_at(snapshot: &Snapshot, finding: &Finding, line: &Location) -> bool {
+    let is_deletion =
+        line.span.is_empty() && (finding.conflict.is_some() || finding.is_data_loss());
+    let codes = list_codes(finding, is_deletion);
+    if is_deletion {
+        // When a block is deleted, another one moves up to its line. An existing comment on that
+        // block must not suppress the deletion.
+        return has_new_comment_beside(snapshot, codes, line);
+    }
+    let Some(file) = snapshot.file(&line.path) else {
+        return false;
+    };
+    codes
+        .iter()
+        .flat_map(|code| file.find_allow_comments(code, line.span.start))
+        .any(|comment| !finding.needs_new_comment || is_comment_added(snapshot, file, comment))
+}
+
+/// Whether the user has added an `allow` comment that names one of `codes` next to `line`.
+fn has_new_comment_beside(snapshot: &Snapshot, codes: &[&str], line: &Location) -> bool {
+    let Some(file) = snapshot.file(&line.path) else {
+        return false;
+    };
+    file.allow_comments().iter().any(|comment| {
+        let mut named = comment.codes.iter().map(|it| file.source().slice(*it));
+        named.any(|code| codes.contains(&code))
+            && is_beside(file, comment, line.span.start)
+            && is_comment_added(snapshot, file, comment)
+    })
+}
+
+/// Whether nothing but blank lines and other comments separate `comment` from byte `offset`.
+fn is_beside(file: &ConfigFile, comment: &AllowComment, offset: u32) -> bool {
+    let source = file.source();
+    let start = source.line_start(comment.keyword.start.min(offset));
+    let end = source.line_start(comment.keyword.start).max(offset);
+    // A cross-stack finding can be older than the file's text, so its offsets may be invalid.
+    source
+        .text()
+        .get(start as usize..end as usize)
+        .is_some_and(|between| {
+            between
+                .lines()
+                .all(|text| text.trim().is_empty() || text.trim_start().starts_with(['#', '/']))
+        })
 }
 
 /// Lists the check codes that can be used to suppress a finding. Some breaking changes have two,

@@ -109,6 +109,8 @@ pub(super) struct FindingStore {
     files_allowed_elsewhere: BTreeSet<Arc<Path>>,
     /// The files whose findings have changed since the last call to `take_changed`.
     changed_files: FxHashSet<Arc<Path>>,
+    /// See [`Self::reveal_accepted_losses`].
+    shows_accepted_losses: bool,
 }
 
 /// The result of `commit` for one file.
@@ -204,6 +206,16 @@ impl FindingStore {
             .extend(std::mem::take(&mut self.files_allowed_elsewhere));
     }
 
+    /// Makes the next `commit` keep the destructive findings that an `allow` comment suppresses.
+    pub(super) fn reveal_accepted_losses(&mut self) {
+        self.shows_accepted_losses = true;
+        for (path, sources) in &self.by_source {
+            if sources.values().flatten().any(|it| it.is_destructive()) {
+                self.uncommitted_files.insert(path.clone());
+            }
+        }
+    }
+
     /// Returns the findings from all sources except `source`, including uncommitted and suppressed
     /// ones.
     pub(super) fn all_except(&self, source: &FindingSource) -> impl Iterator<Item = &Finding> {
@@ -225,7 +237,9 @@ impl FindingStore {
             let all = sources.flat_map(|(_, findings)| findings);
             let mut shown: Vec<_> = all
                 .clone()
-                .filter(|it| !is_accepted(snapshot, it))
+                .filter(|it| {
+                    self.shows_accepted_losses && it.is_destructive() || !is_accepted(snapshot, it)
+                })
                 .filter(|it| !self.shared_state_losses.explain(snapshot, it))
                 .collect();
             drop_notes_at_duplicates(&mut shown);

@@ -146,6 +146,14 @@ impl CheckRunner {
         findings
     }
 
+    /// Like [`Self::into_vec`], but includes the destructive findings that an `allow` comment
+    /// suppresses. Only a comparison with the base revision shows whether it was written for them.
+    pub(crate) fn into_vec_with_accepted_losses(mut self) -> Vec<Finding> {
+        self.store.reveal_accepted_losses();
+        self.store.commit(&self.snapshot);
+        self.into_vec()
+    }
+
     /// Updates the file and single-stack findings after an edit.
     ///
     /// Cross-stack findings can change with every letter of an ID, so they normally wait for

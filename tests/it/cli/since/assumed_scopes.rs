@@ -107,7 +107,7 @@ fn shared_account_is_not_assumed_if_profiles_differ_or_the_owner_is_ambiguous() 
         ] {
             let repository = with_profiles(&stacks);
             repository.edit("a/main.tf", "shop-x", "shop-y");
-            let report = repository.run("check --since=HEAD");
+            let report = repository.run("check --since=HEAD --exclude=data-loss");
             assert_eq!(report.code, Some(0), "{report:?}");
             assert!(!report.out.contains(ASSUMPTION), "{report:?}");
         }

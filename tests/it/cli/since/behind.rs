@@ -463,7 +463,7 @@ fn editor_warns_against_applying_if_state_has_resources_that_no_branch_declares(
     repository.write("a/main.tf", "\n");
     assert_eq!(
         repository.findings(SINCE),
-        ["information breaks-reader a", "information data-loss c"]
+        ["information breaks-reader a", "warning data-loss c"]
     );
     let shown = TestEditor::start(repository.root()).all_problems().concat();
     assert!(

@@ -79,20 +79,14 @@ fn shifting_count_indices_fails_the_check_until_every_remaining_bucket_has_a_mov
         append(&repository, "a/main.tf", &moved(&from, &to));
     }
     // Only the intended deletion of `carts` remains.
-    assert_eq!(
-        repository.findings("--since=HEAD"),
-        ["information data-loss a"]
-    );
+    assert_eq!(repository.findings("--since=HEAD"), ["warning data-loss a"]);
 }
 
 #[test]
-fn removing_the_last_element_of_a_count_list_is_only_a_note() {
+fn removing_the_last_element_of_a_count_list_loses_only_that_bucket() {
     let repository = with_counted_buckets();
     repository.edit("a/main.tf", r#", "stock""#, "");
-    assert_eq!(
-        repository.findings("--since=HEAD"),
-        ["information data-loss a"]
-    );
+    assert_eq!(repository.findings("--since=HEAD"), ["warning data-loss a"]);
     // No index shifts, so there is no reason to suggest `for_each`.
     assert!(
         !repository
@@ -195,18 +189,17 @@ fn one_fix_adds_a_moved_block_for_every_renamed_resource_in_the_stack() {
 }
 
 #[test]
-fn secret_renamed_without_a_moved_block_warns_only_if_it_keeps_its_cloud_name() {
+fn secret_renamed_without_a_moved_block_is_advised_to_add_one_only_if_it_keeps_its_cloud_name() {
     let secret = "resource \"aws_secretsmanager_secret\" \"old\" { name = \"token\" }\n";
     let repository = Repository::new(&[("a", secret)]);
     // Recreating the same secret at another address means that a `moved` block is missing. With
     // another `name` as well, the replacement looks deliberate.
-    repository.edit("a/main.tf", "old", "new");
-    assert_eq!(repository.findings("--since=HEAD"), ["warning data-loss a"]);
-    repository.edit("a/main.tf", "token", "other");
-    assert_eq!(
-        repository.findings("--since=HEAD"),
-        ["information data-loss a"]
-    );
+    for (old, new, is_move) in [("old", "new", true), ("token", "other", false)] {
+        repository.edit("a/main.tf", old, new);
+        assert_eq!(repository.findings("--since=HEAD"), ["warning data-loss a"]);
+        let report = repository.run("check --since=HEAD").out;
+        assert_eq!(report.contains("`moved` block"), is_move, "{report}");
+    }
 }
 
 #[test]

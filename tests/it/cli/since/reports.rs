@@ -302,7 +302,7 @@ fn deleting_an_unused_table_is_reported_as_data_loss_even_without_state() {
     repository.edit("data/main.tf", private, "");
     assert_eq!(
         repository.findings("--since=HEAD"),
-        ["information data-loss data"]
+        ["warning data-loss data"]
     );
     let report = repository.report("");
     // The deleted block started on line 9.

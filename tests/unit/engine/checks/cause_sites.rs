@@ -11,7 +11,7 @@
 
 use gantrycd_analysis::{Analyzer, Snapshot};
 use gantrycd_base::text::Source;
-use gantrycd_checks::{CheckRunner, Severity};
+use gantrycd_checks::{CheckRunner, FixKind, Severity};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::{Fixture, show_file};
 use gantrycd_views::ide;
@@ -213,8 +213,9 @@ fn destroyed_bucket_is_reported_at_both_module_input_and_resource_if_either_coul
         (with_function, "market"),
     ] {
         let block = r#"m/main.tf <resource "aws_s3_bucket" "files">"#;
+        // The new name also replaces the bucket `logs`, which is reported after these.
         assert_eq!(
-            problems(&text),
+            problems(&text)[..2],
             [
                 format!("a/main.tf <{underlined}> {DESTROYS}"),
                 format!("{block} {DESTROYS}")
@@ -514,7 +515,7 @@ fn bucket_renamed_inside_the_module_is_not_reported_at_the_call() {
 }
 
 #[test]
-fn finding_at_a_module_argument_has_no_fix_but_can_be_suppressed_at_the_resource() {
+fn finding_at_a_module_argument_has_no_real_fix_but_can_be_suppressed_at_the_resource() {
     let fixture = Fixture::new(&fixture_with_call(MARKET));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let (snapshot, settings) = (analyzer.update(&mut workspace).0, Settings::default());
@@ -522,7 +523,7 @@ fn finding_at_a_module_argument_has_no_fix_but_can_be_suppressed_at_the_resource
     let path = fixture.path("a/main.tf");
     let file = show_file(&findings, &path);
     let actions = ide::actions(&snapshot, &file, file.problems[0].location.span, &[]);
-    assert!(actions.is_empty());
+    assert!(matches!(&actions[..], [only] if only.fix.kind == FixKind::Comment));
 
     // Each step adds an `allow` comment above the first block of the given kind. Above the
     // unrelated variable, it only moves the finding down a line. Above the resource, it suppresses

@@ -354,7 +354,7 @@ fn an_output_that_loses_a_key_is_reported_at_the_edited_value() {
 }
 
 #[test]
-fn replacing_a_table_is_a_data_loss_note_that_settings_can_raise_to_an_error() {
+fn replacing_a_table_is_a_data_loss_warning_that_settings_can_raise_to_an_error() {
     // Builds a stack with the configuration `code`, whose state has a table with the hash key `id`.
     // `state_flag` is appended to the table's line in the state.
     let table = |code: &str, state_flag: &str| {
@@ -377,7 +377,7 @@ fn replacing_a_table_is_a_data_loss_note_that_settings_can_raise_to_an_error() {
     assert_eq!(
         found[0][..2],
         [
-            r#"information a/main.tf <hash_key = "key">"#,
+            r#"warning a/main.tf <hash_key = "key">"#,
             "The next apply replaces a table, losing its data"
         ]
     );

@@ -41,6 +41,8 @@ pub struct Target {
 pub enum Revision {
     /// Revert an edit that destroys an object, when no fix can preserve the object.
     Revert,
+    /// Like `Revert`, for an edit that destroys more than the target.
+    RevertAll,
     /// Revert an edit that renames an object to a name that is already taken.
     RevertName,
     /// Revert an edit that replaces resources of this type with entries in a list.
@@ -96,6 +98,7 @@ impl Revise {
         !matches!(
             self.revision,
             Revision::Revert
+                | Revision::RevertAll
                 | Revision::RevertName
                 | Revision::RestoreAdditive(_)
                 | Revision::AddBeside { .. }
@@ -168,6 +171,7 @@ impl Revision {
     fn describe(&self, target: &Target) -> String {
         match self {
             Self::Revert => format!("revert it for {target}, or follow {}", Recipe::ForgetByHand),
+            Self::RevertAll => format!("revert it, or follow {}", Recipe::ForgetByHand),
             Self::RevertName => "revert it, because the new name or target is taken".to_owned(),
             Self::RestoreAdditive(resource_type) => format!(
                 "revert it and keep using `{resource_type}`, because deleting one removes its \

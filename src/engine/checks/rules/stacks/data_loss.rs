@@ -3,8 +3,8 @@
 //! A replacement table or bucket starts empty, and a replacement key can't decrypt existing data.
 //! This matters even with only one stack.
 //!
-//! The finding is a warning if the same apply creates the object again at another address, because
-//! that means a `moved` block is missing.
+//! If you intend the loss, [accept it with a comment](../guide/reports.md#accept-a-loss). Losing
+//! something that is easier to replace, such as a queue's messages or an IP address, is only a note.
 //!
 //! # Example
 //!
@@ -40,11 +40,12 @@ use gantrycd_base::text::with_article;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::ResourceType;
 use gantrycd_inputs::project::RowId;
-use gantrycd_plan::moves::ChangedKeys;
 use gantrycd_plan::{Action, LazyStack, object_noun};
 use rayon::prelude::*;
 
 use super::harm_wording::describe_change;
+use crate::evidence::acceptance::Acceptance;
+use crate::evidence::anchors::Anchor;
 use crate::evidence::sites::add_cause_sites;
 use crate::fixes::UnsoundState;
 use crate::fixes::forget_fix::can_write_blocks_to;
@@ -58,7 +59,7 @@ use crate::remedies::kept_object::{
 pub(crate) const CHECK: Check = Check {
     code: codes::DATA_LOSS,
     page: include_str!("../../../../../docs/checks/data-loss.md"),
-    severity: Severity::Information,
+    severity: Severity::Warning,
     scope: CheckScope::Workspace(check),
     fixes: no_fixes,
 };
@@ -169,13 +170,15 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
         title: None,
     }];
     finding.other_evidence_stacks = vec![row.stack];
-    // Nobody means to lose an object's data just by giving it another address.
-    if ChangedKeys::of(snapshot.stack(row)).is_recreated_elsewhere(row.row) {
-        finding = finding.with_severity(Severity::Warning);
+    if !known.is_irreplaceable() {
+        finding = finding.with_severity(Severity::Information);
     }
     if fix.is_some() {
         finding = offer_to_keep(snapshot, finding, [row]);
     }
     add_cause_sites(snapshot, &mut finding);
+    let acceptance = Acceptance::find(snapshot, &[Anchor::own(&finding)]);
+    let note = acceptance.map(|it| it.describe(snapshot, None));
+    finding.text.set_acceptance(note);
     Some(finding)
 }

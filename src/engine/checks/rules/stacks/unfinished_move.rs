@@ -66,6 +66,7 @@ use gantrycd_base::text::{quote, quote_briefly};
 use gantrycd_claims::{
     AffectedConsumer, Conflict, ConflictSubject, Harm, RowOrStack, Timing, slot_overlaps,
 };
+use gantrycd_inputs::config::ALLOW;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
 use gantrycd_plan::moves::{DestinationAction, MovedObject};
@@ -217,6 +218,12 @@ impl MoveReport<'_> {
                 .offer(finding)
                 .with_conflict(snapshot, &self.conflict(main), vec![party]);
         finding.address.get_or_insert_with(|| address.to_string());
+        if stack == *from && main.object.is_destroyed && main.object.is_irreplaceable() {
+            finding.text.set_acceptance(Some(format!(
+                "if the new object is meant to start empty, put `# {ALLOW} {UNFINISHED_MOVE}` \
+                 above its block in {to}"
+            )));
+        }
         // Other findings about `moved_rows` inherit this finding's help text, so leave the list
         // empty if the move is only a guess.
         if stack == *from && (finding.severity >= Severity::Warning || main.object.is_certain()) {

@@ -112,7 +112,7 @@ fn stacks(wiring: Wiring, [a, a_state]: [&str; 2], read: &str, [b, b_state]: [&s
 }
 
 /// Asserts that the most severe finding matches `expected`, which is `SEVERITY CODE`, optionally
-/// followed by `: ` and part of the message.
+/// followed by `: ` and part of the message. Data loss within one stack is ignored.
 #[track_caller]
 fn assert_worst_finding(text: &str, expected: &str) {
     let (kind, part) = expected.split_once(": ").unwrap_or((expected, ""));
@@ -121,7 +121,7 @@ fn assert_worst_finding(text: &str, expected: &str) {
         let findings = checks::run(&fixture.snapshot(), &Default::default());
         let serious = findings
             .iter()
-            .filter(|it| it.severity >= Severity::Warning);
+            .filter(|it| it.severity >= Severity::Warning && !it.is_data_loss());
         // Among equally severe findings, prefer the one in the stack that causes the conflict.
         let worst = serious.max_by_key(|it| (it.severity, it.is_cause()));
         let found = worst.map(|it| format!("{} {}", it.severity.as_str(), it.code));

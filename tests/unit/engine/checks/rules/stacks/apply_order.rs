@@ -301,9 +301,13 @@ fn data_source_for_a_new_name_waits_for_the_stack_that_renames_the_object() {
         // from `/old` to `/new` too.
         let (resource_type, _) = state.split_once('.').unwrap();
         let block = format!("'{resource_type}' 'new' {{ name = '/new' }}");
+        // Losing the old secret would make `z` unready to apply, unless that is accepted.
+        let accepted = format!(
+            "# gantrycd-ls: allow data-loss\nremoved {{\nfrom = {resource_type}.x\nlifecycle {{ destroy = true }}\n}}"
+        );
         let reader = format!("data {}", block.replace("'new'", "'x'"));
         let stacks = [
-            stack("z", &format!("resource {block}"), state),
+            stack("z", &format!("resource {block}\n{accepted}"), state),
             stack("b", &reader, &format!("data.{state}")),
         ];
         let title = format!("b: Apply stack `z` first: it adds the {noun} `/new`");
