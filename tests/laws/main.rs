@@ -25,6 +25,7 @@ mod law_trials;
 mod limit_law;
 mod link_laws;
 mod listed_law;
+mod loss_laws;
 mod older_texts;
 mod predicted_plan;
 mod recordings;
