@@ -612,9 +612,7 @@ impl<'a> RowReader<'a, '_> {
         if block.may_ignore_path(path) {
             return None;
         }
-        // The argument that forces replacement often refers to a new object, which changes the key.
-        let replacement = self.row.resolved.change.replacement();
-        if self.row.resolves_references || replacement.is_some_and(|it| it.argument == path) {
+        if self.row.resolves_references {
             return self
                 .configuration?
                 .resolved_argument(self.row.address, path);

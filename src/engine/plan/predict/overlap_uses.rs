@@ -140,8 +140,8 @@ impl Planner<'_> {
     }
 
     /// Detects resources that leave a parent outside this stack because a reference was edited,
-    /// such as `topic_arn = data.aws_sns_topic.other.arn`. Resolving references is slow, so the
-    /// common case of a parent in the same stack is skipped.
+    /// such as `topic_arn = data.aws_sns_topic.other.arn`, and updates all of their keys. Resolving
+    /// references is slow, so the common case of a parent in the same stack is skipped.
     fn resolve_foreign_parents(
         &self,
         finder: &mut OverlapFinder,
@@ -166,13 +166,12 @@ impl Planner<'_> {
             };
             let mut found = Vec::new();
             finder.add_uses(&row, &mut found);
-            found.retain(is_content);
-            if !found.iter().all(OverlapUse::stays) {
+            if found.iter().any(|used| is_content(used) && !used.stays()) {
                 edited.insert(id, found);
             }
         }
         if !edited.is_empty() {
-            uses.retain(|used| !is_content(used) || !edited.contains_key(&used.row));
+            uses.retain(|used| !edited.contains_key(&used.row));
             uses.extend(edited.into_values().flatten());
             uses.sort_by_key(|used| used.row);
         }
