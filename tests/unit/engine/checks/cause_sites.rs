@@ -525,9 +525,9 @@ fn finding_at_a_module_argument_has_no_real_fix_but_can_be_suppressed_at_the_res
     let actions = ide::actions(&snapshot, &file, file.problems[0].location.span, &[]);
     assert!(matches!(&actions[..], [only] if only.fix.kind == FixKind::Comment));
 
-    // Each step adds an `allow` comment above the first block of the given kind. Above the
-    // unrelated variable, it only moves the finding down a line. Above the resource, it suppresses
-    // the finding.
+    // Each step adds an `allow` comment above each block of the given kind. Above the unrelated
+    // variable, it only moves the finding down a line. Above the resources, it suppresses the
+    // finding.
     for (file, keyword, expected) in [
         (
             "a/main.tf",
@@ -537,12 +537,12 @@ fn finding_at_a_module_argument_has_no_real_fix_but_can_be_suppressed_at_the_res
         ("m/main.tf", "resource", vec![]),
     ] {
         let path = fixture.path(file);
-        let allowed = format!("# gantrycd-ls: allow breaks-reader\n{keyword}");
+        let allowed = format!("# gantrycd-ls: allow breaks-reader, data-loss\n{keyword}");
         let text = snapshot
             .source(&path)
             .unwrap()
             .text()
-            .replacen(keyword, &allowed, 1);
+            .replace(keyword, &allowed);
         workspace.open_document(&path, Source::new(&text));
         let (snapshot, diff) = analyzer.update(&mut workspace);
         findings.update_single_stack(&snapshot, &diff, &settings);

@@ -360,8 +360,6 @@ fn destroying_a_nat_gateway_without_an_arn_is_reported_if_a_route_uses_its_id() 
 #[test]
 fn destroying_an_object_is_a_warning_only_if_its_consumer_needs_it_to_keep_working() {
     let bucket = "aws_s3_bucket.b arn=arn:aws:s3:::logs";
-    let b = "resource 'aws_iam_role_policy' 'p' {\n\
-             policy = jsonencode({ Statement = [{ Resource = 'arn:aws:s3:::logs/*' }] })\n}";
     let warning = "warning: The next apply destroys a bucket that stack `b` uses";
     // A policy that allows access needs the bucket, but one that denies access works without it.
     for (effect, expected) in [("Allow", warning), ("Deny", "")] {
@@ -369,9 +367,13 @@ fn destroying_an_object_is_a_warning_only_if_its_consumer_needs_it_to_keep_worki
             "aws_iam_role_policy.p untaggable \
              .policy={{'Statement':[{{'Effect':'{effect}','Resource':'arn:aws:s3:::logs/*'}}]}}"
         );
+        let b = format!(
+            "resource 'aws_iam_role_policy' 'p' {{\npolicy = jsonencode({{ Statement = \
+             [{{ Effect = '{effect}', Resource = 'arn:aws:s3:::logs/*' }}] }})\n}}"
+        );
         let fixture = two_stacks(
             Stack::destroying(bucket),
-            Stack::with_state(&policy).and_config(b),
+            Stack::with_state(&policy).and_config(&b),
         );
         assert_eq!(outcome(&fixture), expected);
     }
