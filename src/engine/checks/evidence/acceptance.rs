@@ -38,6 +38,9 @@ pub(crate) struct Acceptance {
     lines: BTreeSet<Location>,
     /// The addresses of the deleted blocks that need a `removed` block, by the file to write it to.
     deleted: BTreeMap<Arc<Path>, BTreeSet<String>>,
+    /// Whether a finding already has a comment. It is still reported, so that comment must date
+    /// from an earlier change.
+    has_outdated_comment: bool,
 }
 
 impl Acceptance {
@@ -47,6 +50,7 @@ impl Acceptance {
             codes: BTreeSet::new(),
             lines: BTreeSet::new(),
             deleted: BTreeMap::new(),
+            has_outdated_comment: false,
         };
         let has_loss = anchors.iter().any(|it| it.finding.is_data_loss());
         // Leave the notes next to a warning visible. The apply order still matters, too.
@@ -54,15 +58,17 @@ impl Acceptance {
         let needs_comment =
             |it: &Finding| it.severity >= worst.min(Severity::Warning) && !it.is_about_order();
         for anchor in anchors.iter().filter(|it| needs_comment(it.finding)) {
-            acceptance.codes.insert(anchor.finding.code);
+            let Finding { code, location, .. } = anchor.finding;
+            acceptance.codes.insert(code);
             if let Some((path, address)) = place_removed_block(snapshot, anchor) {
                 acceptance.deleted.entry(path).or_default().insert(address);
             } else {
                 let is_lasting = !has_loss || !matches!(anchor.role, Role::Edit);
                 let preferred = is_lasting.then_some(&anchor.location);
-                acceptance
-                    .lines
-                    .insert(place_comment(snapshot, anchor, preferred)?);
+                let line = place_comment(snapshot, anchor, preferred)?;
+                acceptance.has_outdated_comment |=
+                    has_comment(snapshot, code, &line) || has_comment(snapshot, code, location);
+                acceptance.lines.insert(line);
             }
         }
         (!acceptance.codes.is_empty()).then_some(acceptance)
@@ -76,7 +82,7 @@ impl Acceptance {
         if !self.lines.is_empty() {
             let lines = self.lines.iter().map(|it| name_line(snapshot, it, shown));
             let lines = join_briefly(self.lines.len(), lines);
-            steps.push(if self.has_outdated_comment(snapshot) {
+            steps.push(if self.has_outdated_comment {
                 format!(
                     "write {} above {lines}, because the existing comment was for an earlier \
                      change",
@@ -87,10 +93,13 @@ impl Acceptance {
             });
         }
         for (path, addresses) in &self.deleted {
+            let (each_of, block) = match addresses.len() {
+                1 => ("", "it"),
+                _ => ("each of ", "each block"),
+            };
             steps.push(format!(
-                "add a `removed` block with `lifecycle {{ destroy = true }}` for {}{} to {}, with \
-                 {comment} above it",
-                if addresses.len() > 1 { "each of " } else { "" },
+                "add a `removed` block with `lifecycle {{ destroy = true }}` for {each_of}{} \
+                 to {}, with {comment} above {block}",
                 quote_briefly(addresses.len(), addresses),
                 quote(snapshot.relative(path))
             ));
@@ -125,17 +134,11 @@ impl Acceptance {
         let codes = Vec::from_iter(self.codes.iter().copied());
         format!("# {ALLOW} {}", codes.join(", "))
     }
+}
 
-    /// Whether a line already has the comment. The problem is still reported, so that comment must
-    /// date from an earlier change.
-    fn has_outdated_comment(&self, snapshot: &Snapshot) -> bool {
-        self.lines.iter().any(|line| {
-            snapshot.file(&line.path).is_some_and(|file| {
-                let mut codes = self.codes.iter();
-                codes.all(|code| file.find_allow_comments(code, line.span.start).count() > 0)
-            })
-        })
-    }
+fn has_comment(snapshot: &Snapshot, code: &str, line: &Location) -> bool {
+    let file = snapshot.file(&line.path).filter(|_| !line.span.is_empty());
+    file.is_some_and(|it| it.find_allow_comments(code, line.span.start).count() > 0)
 }
 
 /// If a deleted block causes the anchor's finding, returns the file and the `from` address for a

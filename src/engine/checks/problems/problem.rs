@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{capitalize, describe_stacks};
-use gantrycd_claims::Harm;
+use gantrycd_claims::{ConflictSubject, Harm};
 use gantrycd_language::eval::Location;
 
 use super::joined::join_texts;
@@ -135,8 +135,10 @@ impl<'a> Problem<'a> {
             return;
         }
         self.acceptance = Acceptance::find(snapshot, &self.anchors);
+        // "This line" would be ambiguous in a message that shows several.
+        let shown = self.text.related.is_empty().then_some(&self.location);
         let note = match &self.acceptance {
-            Some(acceptance) => Some(acceptance.describe(snapshot, Some(&self.location))),
+            Some(acceptance) => Some(acceptance.describe(snapshot, shown)),
             None if self.main().is_data_loss() => {
                 Some("if this is intended, pass `--exclude data-loss` for this change".to_owned())
             }
@@ -160,7 +162,14 @@ impl<'a> Problem<'a> {
         if findings().any(|it| it.is_loss_of_shared_object() || is_in_other_state(it)) {
             return false;
         }
-        if findings().any(|it| it.is_data_loss() && it.severity >= Severity::Warning) {
+        let changes_value = |it: &Finding| {
+            matches!(
+                it.conflict.as_ref().map(|it| &it.subject),
+                Some(ConflictSubject::OutputValue(_) | ConflictSubject::PassedValue)
+            )
+        };
+        let mut failing = findings().filter(|it| it.severity >= Severity::Warning);
+        if failing.any(|it| it.is_data_loss() || changes_value(it)) {
             return true;
         }
         let change = self.anchors[0].impact().map(Impact::first);

@@ -201,6 +201,29 @@ fn old_comment_on_a_module_call_does_not_accept_a_new_move_into_it() {
 }
 
 #[test]
+fn report_names_the_line_that_accepts_an_output_value_which_replaces_a_table() {
+    let downstream = indoc! {r#"
+        data "terraform_remote_state" "a" {
+          backend = "s3"
+          config  = { bucket = "states", key = "a", region = "eu-west-1" }
+        }
+        resource "aws_dynamodb_table" "fares" {
+          name     = data.terraform_remote_state.a.outputs.table
+          hash_key = "id"
+        }
+    "#};
+    let output = "output \"table\" { value = \"fares\" }\n";
+    let repository = Repository::new(&[("a", output), ("b", downstream)]);
+    repository.edit("a/main.tf", "fares", "trips");
+    let report = repository.run("check --since=HEAD").out;
+    let hint = "allow breaks-reader` above line 1 of `a/main.tf`";
+    assert!(report.contains(hint), "{report}");
+    let comment = "# gantrycd-ls: allow breaks-reader\noutput";
+    repository.edit("a/main.tf", "output", comment);
+    assert_eq!(repository.run("check --since=HEAD").code, Some(0));
+}
+
+#[test]
 fn restoring_one_table_does_not_hide_the_deletion_of_another() {
     let other = TABLE.replace("fares", "trips");
     let repository = Repository::new(&[("a", &other)]);
