@@ -17,6 +17,7 @@ local server = require('gantrycd.server')
 if server.option('autostart') == false then
   return
 end
+server.warn_if_missing()
 if vim.lsp.config and vim.lsp.enable then
   vim.lsp.enable('gantrycd')
 else

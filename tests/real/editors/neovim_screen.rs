@@ -53,6 +53,27 @@ fn finding_titles_are_fully_visible_in_80_columns() {
     }
 }
 
+#[test]
+#[ignore = "needs Neovim and tmux"]
+fn long_notice_and_missing_server_are_shown_without_a_prompt() {
+    tools::require(&["tmux"]);
+    let missing = "let g:gantrycd = {'cmd': ['not-installed']}";
+    for neovim in neovims() {
+        for (options, text) in [("", "gantrycd-ls init"), (missing, ":checkhealth gantrycd")] {
+            let (workspace, home) = (Example::empty(), Example::empty());
+            workspace.write("a/main.tf", "terraform {\n  backend \"s3\" {}\n}\n");
+            for name in ["dev", "prod"] {
+                let backend = format!("bucket = \"states\"\nkey = \"{name}\"\n");
+                workspace.write(&format!("a/backend/{name}.hcl"), backend);
+            }
+            let editor = start(&neovim, [&workspace, &home], options, "a/main.tf");
+            editor.wait_until("the notice is shown on one line", |screen| {
+                screen.contains(text) && !screen.contains("Press ENTER")
+            });
+        }
+    }
+}
+
 /// Starts Neovim with the plugin in a 100-column terminal, and opens `file`. `options` is an Ex
 /// command that runs before the plugin is loaded, and `home` becomes Neovim's home directory.
 fn start(neovim: &Path, [workspace, home]: [&Example; 2], options: &str, file: &str) -> Terminal {

@@ -7,7 +7,7 @@ local M = {}
 local IGNORE_UNREACHED = 'source.ignoreUnreached.gantrycd'
 
 local function notify(text, level)
-  vim.notify('gantrycd: ' .. text, level or vim.log.levels.INFO)
+  require('gantrycd.notice').show('gantrycd: ' .. text, level)
 end
 
 --- Returns the client if the server is running and lists `name` in the capability at `path`. Otherwise, tells the user

@@ -26,8 +26,7 @@ function M.show(_, params)
   local hints = HINTS[vim.tbl_get(params, 'actions', 1, 'id')] or HINTS[is_warning and 'retry' or 'keep']
   local sentence = params.message:match('^gantrycd: (.-%.) ') or params.message
   local hint = #sentence + #hints.long < vim.v.echospace and hints.long or hints.short
-  local line = vim.fn.strcharpart(sentence, 0, math.max(vim.v.echospace - #hint - 1, 0)) .. ' ' .. hint
-  vim.notify(line, is_warning and vim.log.levels.WARN or vim.log.levels.INFO)
+  require('gantrycd.notice').on_message(nil, { type = params.type, message = sentence .. ' ' .. hint })
   return vim.NIL
 end
 

@@ -47,16 +47,13 @@ end
 function M.finish(uris, saved)
   local failure = write(uris, saved)
   if failure then
-    vim.notify(failure .. '. Save all files before you apply.', vim.log.levels.ERROR)
+    require('gantrycd.notice').show(failure .. '. Save all files before you apply.', vim.log.levels.ERROR)
   elseif #saved > 0 then
-    -- Shorten the message and redraw first, because Neovim prompts for Enter if a message wraps or appears below its
-    -- own "written" message.
     local message = 'gantrycd: also saved ' .. table.concat(saved, ', ')
     if vim.fn.strdisplaywidth(message) > vim.v.echospace then
       message = ('gantrycd: also saved %d file%s'):format(#saved, #saved == 1 and '' or 's')
     end
-    vim.cmd.redraw()
-    vim.notify(message)
+    require('gantrycd.notice').show(message)
   end
 end
 

@@ -177,6 +177,7 @@ function M.config()
     capabilities = capabilities,
     handlers = {
       ['workspace/codeLens/refresh'] = reload_lenses,
+      ['window/showMessage'] = require('gantrycd.notice').on_message,
       ['window/showMessageRequest'] = require('gantrycd.offer').show,
       ['gantrycd/saveFiles'] = function(_, params) require('gantrycd.save').finish(params.uris, {}) end,
       ['gantrycd/status'] = function(_, status)
@@ -217,8 +218,35 @@ function M.call(client, method, ...)
   return client[method](...)
 end
 
+---@return boolean
+local function is_installed()
+  local command = M.command()
+  return type(command) ~= 'table' or vim.fn.executable(command[1]) == 1
+end
+
+--- Says that the server is missing when the first supported file is opened, since `vim.lsp.enable` only logs that.
+---@return nil
+function M.warn_if_missing()
+  local group = vim.api.nvim_create_augroup('gantrycd.missing', {})
+  local function warn()
+    vim.api.nvim_del_augroup_by_id(group)
+    if not is_installed() then
+      local text = ('`%s` was not found. Run :checkhealth gantrycd'):format(M.command()[1])
+      vim.schedule(function() require('gantrycd.notice').show(text, vim.log.levels.WARN) end)
+    end
+  end
+  vim.api.nvim_create_autocmd('FileType', {
+    group = group,
+    pattern = M.FILETYPES,
+    callback = function(event) with_root(event.buf, warn) end,
+  })
+end
+
 --- Attaches a buffer to the server, starting the server first if necessary.
 function M.start(buffer)
+  if not is_installed() then
+    return
+  end
   with_root(buffer, function(root)
     local config = M.config()
     config.root_dir = root
