@@ -101,6 +101,9 @@ struct CliArgs {
     /// Run the language server on standard input and output
     #[arg(long, hide_short_help = true)]
     stdio: bool,
+    /// Accepted because some clients pass it. They send the same process ID in `initialize`
+    #[arg(long = "clientProcessId", value_name = "PID", hide = true)]
+    client_process_id: Option<u32>,
     /// Log the language server's messages and timings to FILE, omitting file contents, values and
     /// paths
     #[arg(long, value_name = "FILE", hide_short_help = true)]

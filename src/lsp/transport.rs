@@ -32,6 +32,7 @@ use tower_service::Service as _;
 use crate::analysis::Analysis;
 use crate::handler::LspHandler;
 use crate::protocol::PANIC_VARIABLE;
+use crate::protocol::capabilities::accept_unknown_values;
 use crate::protocol::codec::{self, InvalidMessage, Message};
 use crate::protocol::log::SessionLog;
 use crate::protocol::parent_process;
@@ -157,6 +158,7 @@ impl Transport {
             self.log.record_received(&message);
             let message = message.and_then(|mut message| {
                 self.uri_normalizer.normalize_uris(&mut message);
+                accept_unknown_values(&mut message);
                 codec::decode(message)
             });
             match message {

@@ -56,15 +56,30 @@ pub(crate) struct ClientCapabilities {
     pub(crate) blocks_on_questions: bool,
 }
 
+/// Hides the parts of an `initialize` request that tower-lsp would reject for containing an
+/// enumeration value from a later version of the protocol. The capabilities move to `experimental`,
+/// which accepts any JSON, and [`ClientCapabilities::new`] reads them from there.
+pub(crate) fn accept_unknown_values(message: &mut Value) {
+    if message["method"] == "initialize"
+        && let Some(params) = message.get_mut("params").and_then(Value::as_object_mut)
+    {
+        params.remove("trace");
+        if let Some(capabilities) = params.get_mut("capabilities") {
+            *capabilities = json!({ "experimental": capabilities.take() });
+        }
+    }
+}
+
 impl ClientCapabilities {
     pub(crate) fn new(params: &lsp::InitializeParams) -> Self {
         let is_neovim = params
             .client_info
             .as_ref()
             .is_some_and(|it| it.name == "Neovim");
-        let capabilities = serde_json::to_value(&params.capabilities).unwrap_or_default();
+        let capabilities = params.capabilities.experimental.as_ref();
+        let capabilities = capabilities.unwrap_or(&Value::Null);
         let has = |path: &str| capabilities.pointer(path) == Some(&Value::Bool(true));
-        let declares = |path: &str| capabilities.pointer(path).is_some();
+        let declares = |path: &str| capabilities.pointer(path).is_some_and(|it| !it.is_null());
         let lists = |path: &str, item: Value| {
             let items = capabilities.pointer(path).and_then(Value::as_array);
             items.is_some_and(|items| items.contains(&item))

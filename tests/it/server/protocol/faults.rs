@@ -348,3 +348,17 @@ fn server_disables_transparent_huge_pages() {
     assert!(!status.contains("THP_enabled:\t1"), "{status}");
     editor.finish();
 }
+
+#[test]
+fn server_starts_despite_a_process_id_argument_and_unknown_enumeration_values() {
+    let example = workspace_with_finding("main.tf");
+    let mut command = server();
+    command.args(["--stdio", "--clientProcessId=1"]);
+    let mut editor = TestEditor::builder(example.root()).command(command).spawn();
+    let mut params = editor.initialize_params();
+    params["trace"] = json!("compact");
+    params["capabilities"]["textDocument"]["hover"]["contentFormat"] = json!(["html", "markdown"]);
+    params["capabilities"]["workspace"]["workspaceEdit"]["resourceOperations"] = json!(["copy"]);
+    editor.initialize(params);
+    assert_eq!(editor.problems("main.tf"), ["1 warning misplaced-ignore"]);
+}
