@@ -94,10 +94,10 @@ impl MainLoop<'_> {
             .send_modify(|all| all.retain(|it| !it.is_loading()));
         analysis.is_loading.send_if_modified(std::mem::take);
         analysis.view.send_replace(result.view.clone());
-        if let Some((directories, folders)) = result.watch_targets.take() {
+        if let Some(directories) = result.watch_targets.take() {
             // Start watching before the client receives findings, because the user may then edit
             // these files.
-            self.watcher.watch_workspaces(directories, folders);
+            self.watcher.watch_workspaces(directories);
         }
         self.publisher.publish(&analysis.session, &result).await;
         if result.has_stale_decorations {

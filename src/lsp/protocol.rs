@@ -13,3 +13,7 @@ pub(crate) mod uri;
 /// An environment variable for tests, naming the LSP method whose handler should panic. If it is
 /// set to `analysis`, the analysis panics while an open document contains the word `panic`.
 pub(crate) const PANIC_VARIABLE: &str = "GANTRYCD_LS_PANIC";
+
+/// An environment variable for tests that turns off the server's own file watcher, whose events
+/// would arrive at unpredictable times.
+pub(crate) const NO_WATCHER_VARIABLE: &str = "GANTRYCD_LS_NO_WATCHER";

@@ -50,9 +50,8 @@ pub(crate) struct AnalysisResult {
     pub(crate) deferred_since: Option<Instant>,
     /// Warnings about files that couldn't be read. `None` if they haven't changed.
     pub(crate) warnings: Option<BTreeSet<String>>,
-    /// The directories to watch, and the client's workspace folders. `None` if they haven't
-    /// changed.
-    pub(crate) watch_targets: Option<(BTreeSet<PathBuf>, BTreeSet<PathBuf>)>,
+    /// The directories to watch. `None` if they haven't changed.
+    pub(crate) watch_targets: Option<BTreeSet<PathBuf>>,
     /// Why the analysis failed, in which case `view` holds the findings of an earlier one.
     pub(crate) failure: Option<String>,
 }
@@ -122,8 +121,7 @@ impl OpenWorkspaces {
         let workspaces = self.workspaces.iter().map(|it| &it.workspace);
         if result.has_new_directories {
             let directories = workspaces.clone().flat_map(Workspace::watched_directories);
-            result.watch_targets =
-                Some((directories.map(Into::into).collect(), self.folders.clone()));
+            result.watch_targets = Some(directories.map(Into::into).collect());
         }
         if result.all_files_changed || changes.files != FileChanges::None {
             result.warnings = Some(workspaces.flat_map(Workspace::warnings).collect());

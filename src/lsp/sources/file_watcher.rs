@@ -1,9 +1,9 @@
 //! Watches the file system, so that findings are updated when configuration or state changes
 //! outside the editor, for example after an apply or a branch switch.
 //!
-//! A client that supports file watching is asked to watch its own workspace folders.
-//! [`DirectoryWatcher`] covers the directories outside those folders, or all directories if the
-//! client can't watch any.
+//! [`DirectoryWatcher`] covers every directory that the analysis reads. A client is asked to watch
+//! its folders too, in case ours fails, but can't replace it: Helix only reports the files that it
+//! writes, and Emacs skips directories that Git ignores, such as the one with cached state.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -19,6 +19,7 @@ use rustc_hash::FxHashSet;
 use tower_lsp::ls_types::{self as lsp, MessageType};
 
 use crate::analysis::view::AnalysisView;
+use crate::protocol::NO_WATCHER_VARIABLE;
 use crate::session::Session;
 use crate::session::file_events::FileChanges;
 
@@ -46,14 +47,12 @@ pub(crate) fn register(session: &Session) {
     session.register("gantrycd-files", "workspace/didChangeWatchedFiles", options);
 }
 
-/// Watches the directories that the client does not watch.
+/// Watches the directories that the analysis reads.
 pub(crate) struct DirectoryWatcher {
     session: Arc<Session>,
     /// The underlying watcher. `None` until there is a directory to watch, or if it couldn't be
     /// created.
     watcher: Option<RecommendedWatcher>,
-    /// The client's workspace folders.
-    folders: BTreeSet<PathBuf>,
     /// The directories that belong to the open workspaces.
     listed: FxHashSet<PathBuf>,
     /// Additional directories from which expressions such as `file()` have read files.
@@ -70,7 +69,6 @@ impl DirectoryWatcher {
         Self {
             session: session.clone(),
             watcher: None,
-            folders: BTreeSet::new(),
             listed: FxHashSet::default(),
             read: BTreeSet::new(),
             watched: BTreeSet::new(),
@@ -78,13 +76,8 @@ impl DirectoryWatcher {
         }
     }
 
-    pub(crate) fn watch_workspaces(
-        &mut self,
-        directories: BTreeSet<PathBuf>,
-        folders: BTreeSet<PathBuf>,
-    ) {
+    pub(crate) fn watch_workspaces(&mut self, directories: BTreeSet<PathBuf>) {
         self.listed = directories.into_iter().collect();
-        self.folders = folders;
         self.update();
     }
 
@@ -111,13 +104,12 @@ impl DirectoryWatcher {
         }
     }
 
-    /// Adds and removes watches so that they cover every needed directory that the client doesn't
-    /// watch.
+    /// Adds and removes watches so that they cover every needed directory.
     fn update(&mut self) {
-        let mut directories: BTreeSet<_> = self.listed.iter().chain(&self.read).cloned().collect();
-        if self.session.capabilities().watches_files {
-            directories.retain(|path| !path.ancestors().any(|above| self.folders.contains(above)));
+        if std::env::var_os(NO_WATCHER_VARIABLE).is_some() {
+            return;
         }
+        let mut directories: BTreeSet<_> = self.listed.iter().chain(&self.read).cloned().collect();
         if MODE == RecursiveMode::Recursive {
             directories = list_outermost(directories);
         }

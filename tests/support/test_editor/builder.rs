@@ -145,6 +145,9 @@ impl EditorBuilder {
     pub fn spawn(mut self) -> TestEditor {
         if !self.options.has_real_clock {
             self.command.env(TEST_SWITCH, "1");
+            if self.options.file_events != FileEvents::RealWatcher {
+                self.command.env("GANTRYCD_LS_NO_WATCHER", "1");
+            }
         }
         let disk = match self.options.file_events {
             FileEvents::Automatic => DiskScan::new(&self.root),
@@ -174,7 +177,6 @@ impl TestEditor {
     /// Builds the parameters for `initialize` from the builder's options.
     pub fn initialize_params(&self) -> Value {
         let mut capabilities = self.options.capabilities.clone();
-        // Without this capability, the server falls back to its own file watcher.
         if self.options.file_events != FileEvents::RealWatcher {
             capabilities["workspace"]["didChangeWatchedFiles"]["dynamicRegistration"] = json!(true);
         }

@@ -46,6 +46,21 @@ fn server_asks_the_client_to_watch_all_files_and_directories() {
     editor.finish();
 }
 
+/// Helix offers to watch files, but only reports those that it writes itself.
+#[test]
+fn changes_are_noticed_even_if_the_client_offers_to_watch_but_reports_nothing() {
+    let example = workspace_with_finding("main.tf");
+    let watching = json!({ "didChangeWatchedFiles": { "dynamicRegistration": true } });
+    let mut editor = TestEditor::builder(example.root())
+        .capabilities(json!({ "workspace": watching }))
+        .file_events(FileEvents::RealWatcher)
+        .start();
+    example.write("main.tf", "");
+    editor.wait_until("the finding is gone", |editor| {
+        editor.problems("main.tf").is_empty()
+    });
+}
+
 #[test]
 #[ignore = "needs strace"]
 fn exhausted_inotify_limit_is_reported_once_and_saving_rescans_all_files() {
@@ -203,30 +218,27 @@ b/main.tf
 
 #[test]
 fn state_file_outside_of_the_workspace_is_watched() {
-    for file_events in FileEvents::BOTH_WATCHERS {
-        let example = Example::empty();
-        let elsewhere = Example::empty();
-        let path = elsewhere.path("a.state").to_str().unwrap().to_owned();
-        let backend = formatdoc! {r#"
-            terraform {{
-              backend "local" {{
-                path = "{path}"
-              }}
-            }}
-        "#};
-        example.write("a/main.tf", format!("{BUCKET}{backend}"));
-        example.write("b/main.tf", BUCKET);
-        elsewhere.write("a.state", state("one"));
-        example.write("b/terraform.tfstate", state("two"));
-        let mut editor = start(&example, file_events);
-        expect_findings(&mut editor, &[]);
-        elsewhere.replace("a.state", state("two"));
-        // The server watches this file itself, even if the client watches the workspace.
-        editor.wait_until("both stacks have the duplicate", |editor| {
-            editor.format_diagnostics() == DUPLICATES
-        });
-        editor.finish();
-    }
+    let example = Example::empty();
+    let elsewhere = Example::empty();
+    let path = elsewhere.path("a.state").to_str().unwrap().to_owned();
+    let backend = formatdoc! {r#"
+        terraform {{
+          backend "local" {{
+            path = "{path}"
+          }}
+        }}
+    "#};
+    example.write("a/main.tf", format!("{BUCKET}{backend}"));
+    example.write("b/main.tf", BUCKET);
+    elsewhere.write("a.state", state("one"));
+    example.write("b/terraform.tfstate", state("two"));
+    let mut editor = start(&example, FileEvents::RealWatcher);
+    expect_findings(&mut editor, &[]);
+    elsewhere.replace("a.state", state("two"));
+    editor.wait_until("both stacks have the duplicate", |editor| {
+        editor.format_diagnostics() == DUPLICATES
+    });
+    editor.finish();
 }
 
 #[test]
@@ -323,49 +335,44 @@ fn each_file_that_the_analysis_reads_is_watched() {
         ("repo/a/n.vars", "var.realm", "realm = \"REALM\"\n"),
     ];
     for (file, value, content) in cases {
-        for file_events in FileEvents::BOTH_WATCHERS {
-            let example = Example::empty();
-            example.write(
-                "repo/gantrycd.hcl",
-                indoc! {r#"
-                    stack "a" {
-                      var_files = ["n.vars"]
-                    }
-                "#},
-            );
-            example.write("repo/a/n.vars", "");
-            // File functions can only read outside the workspace if they stay within its Git
-            // repository.
-            example.write(".git/HEAD", "ref: refs/heads/main\n");
-            let configuration = formatdoc! {r#"
-                provider "aws" {{}}
-                variable "realm" {{}}
-                resource "aws_sqs_queue" "q" {{
-                  tags = {{ "gantrycd:resource-identity-realm" = "x-${{{value}}}" }}
-                }}
-            "#};
-            example.write("repo/a/main.tf", configuration);
-            example.write(file, content.replace("REALM", "first/realm"));
-            let mut editor = TestEditor::builder(&example.path("repo"))
-                .file_events(file_events)
-                .start();
-            assert_eq!(editor.all_problems().len(), 1, "{file}");
-            // Each of these realms is malformed because of its slash, so it is quoted in a
-            // diagnostic. Change the file several times, since the server rereads a directory when
-            // it starts watching it, and could notice the first change that way.
-            for realm in ["first/realm", "second/realm", "third/realm"] {
-                example.write(file, content.replace("REALM", realm));
-                if let Some(inside) = file.strip_prefix("repo/") {
-                    editor.report_files(&[inside]);
+        let example = Example::empty();
+        example.write(
+            "repo/gantrycd.hcl",
+            indoc! {r#"
+                stack "a" {
+                  var_files = ["n.vars"]
                 }
-                editor.wait_until(
-                    &format!("the only problem is {realm} of {file}"),
-                    |editor| {
-                        let problems = editor.all_problems();
-                        problems.len() == 1 && problems[0].contains(realm)
-                    },
-                );
-            }
+            "#},
+        );
+        example.write("repo/a/n.vars", "");
+        // File functions can only read outside the workspace if they stay within its Git
+        // repository.
+        example.write(".git/HEAD", "ref: refs/heads/main\n");
+        let configuration = formatdoc! {r#"
+            provider "aws" {{}}
+            variable "realm" {{}}
+            resource "aws_sqs_queue" "q" {{
+              tags = {{ "gantrycd:resource-identity-realm" = "x-${{{value}}}" }}
+            }}
+        "#};
+        example.write("repo/a/main.tf", configuration);
+        example.write(file, content.replace("REALM", "first/realm"));
+        let mut editor = TestEditor::builder(&example.path("repo"))
+            .file_events(FileEvents::RealWatcher)
+            .start();
+        assert_eq!(editor.all_problems().len(), 1, "{file}");
+        // Each of these realms is malformed because of its slash, so it is quoted in a
+        // diagnostic. Change the file several times, since the server rereads a directory when
+        // it starts watching it, and could notice the first change that way.
+        for realm in ["first/realm", "second/realm", "third/realm"] {
+            example.write(file, content.replace("REALM", realm));
+            editor.wait_until(
+                &format!("the only problem is {realm} of {file}"),
+                |editor| {
+                    let problems = editor.all_problems();
+                    problems.len() == 1 && problems[0].contains(realm)
+                },
+            );
         }
     }
 }
