@@ -42,12 +42,13 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
             ..TagScheme::USUAL
         },
         table: include_str!("aws/tags.json"),
+        oldest_major: 5,
     }),
     keeping_arguments: &[("retain_on_delete", "true"), ("skip_destroy", "true")],
     behavior: &behavior::AwsBehavior,
 };
 
-/// ] The AWS identity rules, in the order they are tried. The last one always reaches a decision.
+/// The AWS identity rules, in the order they are tried. The last one always reaches a decision.
 const RULES: &[IdentityRule] = &[
     OPT_OUT_TAG,
     DEFAULT_TAGS_ID,

@@ -30,6 +30,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     tags: Some(TagRules {
         scheme: &TAGS,
         table: include_str!("azurerm/tags.json"),
+        oldest_major: 4,
     }),
     keeping_arguments: &[],
     behavior: &AzureBehavior,

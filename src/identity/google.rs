@@ -29,6 +29,7 @@ pub(super) const PROVIDER: ProviderRules = ProviderRules {
     tags: Some(TagRules {
         scheme: &LABELS,
         table: include_str!("google/tags.json"),
+        oldest_major: 5,
     }),
     keeping_arguments: &[
         ("deletion_policy", "ABANDON"),

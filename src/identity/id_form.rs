@@ -48,7 +48,7 @@ pub struct IdForm {
     pub parts: Vec<FormPart>,
     /// The literal text after the last template.
     pub end: &'static str,
-    is_path: bool,
+    pub(super) is_path: bool,
 }
 
 /// Why a form didn't produce an ID.
@@ -328,21 +328,28 @@ fn is_id(text: &str, is_in_path: bool) -> bool {
     text.starts_with(ARN_PREFIX) || is_in_path && text.contains('/')
 }
 
-/// Evaluates the template for one part of an ID. If an ID is given where a name is expected, the
-/// result is unknown, because providers shorten IDs in many different ways.
+/// Evaluates the template for one part of an ID.
 fn evaluate<'a>(
     template: &ValueTemplate,
     source: KeySource<'_, 'a>,
     is_in_path: bool,
 ) -> KeyValues<'a> {
-    template.evaluate(source, |text: Cow<str>, forms| {
-        if is_id(&text, is_in_path)
-            && !matches!(forms, [NormalForm::Id(_) | NormalForm::FromArn, ..])
-        {
-            return unknown();
-        }
-        normalize(text, forms)
+    template.evaluate(source, |text, forms| {
+        normalize_part(text, forms, is_in_path)
     })
+}
+
+/// Normalizes the value for one part of an ID. If an ID is given where a name is expected, the
+/// result is unknown, because providers shorten IDs in many different ways.
+pub(super) fn normalize_part<'a>(
+    text: Cow<'a, str>,
+    forms: &[NormalForm],
+    is_in_path: bool,
+) -> KeyValues<'a> {
+    if is_id(&text, is_in_path) && !matches!(forms, [NormalForm::Id(_) | NormalForm::FromArn, ..]) {
+        return unknown();
+    }
+    normalize(text, forms)
 }
 
 impl<'a> RecordedName<'a> {

@@ -29,6 +29,7 @@
 //! - `deletion` covers objects that survive when their resource is destroyed.
 //! - `endpoint` distinguishes a real cloud from an emulator.
 //! - `placeholder` represents the unknown parts of an ID, such as an account known only by a label.
+//! - `shown_id` writes an ID with its unknown parts named, for hovers.
 //! - `import` builds the ID for an `import` block.
 //!
 //! Finding dependencies:
@@ -60,6 +61,7 @@ mod resource_type;
 mod row;
 pub mod search;
 mod sensitive_attributes;
+pub mod shown_id;
 mod tables;
 pub mod template;
 

@@ -10,14 +10,17 @@ use std::hash::Hash;
 
 use gantrycd_base::cache::Digest;
 
-const START: char = '‹';
-const END: char = '›';
+pub(crate) const START: char = '‹';
+pub(crate) const END: char = '›';
 
 /// The prefix of a placeholder for a data source's result. No other placeholder contains a `?`.
 const LOOKUP_START: &str = "‹?";
 
 /// The placeholder for an unknown account, region or similar part of one provider configuration.
 pub const UNKNOWN_PART: &str = "‹›";
+
+/// The placeholder for a region or zone that the configuration leaves to the environment.
+pub const UNSET_LOCATION: &str = "‹.›";
 
 /// Builds the placeholder for `name`, percent-encoding special characters so that it contains no ID
 /// separators.
@@ -54,11 +57,20 @@ pub fn has_placeholder(text: &str) -> bool {
 }
 
 /// Returns the string that turns `unknown` into `other` when substituted for each [`UNKNOWN_PART`],
-/// if there is one.
+/// if there is one. An [`UNSET_LOCATION`] matches any location.
 pub fn find_unknown_part<'a>(unknown: &str, other: &'a str) -> Option<&'a str> {
-    let (start, _) = unknown.split_once(UNKNOWN_PART)?;
-    let part = other.strip_prefix(start)?.split([':', '/']).next()?;
-    (unknown.replace(UNKNOWN_PART, part) == other).then_some(part)
+    let mut filled = unknown.to_owned();
+    let mut found = None;
+    let mut placeholders = [UNKNOWN_PART, UNSET_LOCATION];
+    placeholders.sort_by_key(|it| unknown.find(it));
+    for placeholder in placeholders {
+        if let Some((start, _)) = filled.split_once(placeholder) {
+            let part = other.strip_prefix(start)?.split([':', '/']).next()?;
+            found = found.or((placeholder == UNKNOWN_PART).then_some(part));
+            filled = filled.replace(placeholder, part);
+        }
+    }
+    found.filter(|_| filled == other)
 }
 
 /// Returns an ID for display in a message. Placeholders mean nothing to the user, so an ID that

@@ -99,6 +99,8 @@ pub struct TagRules {
     pub(crate) scheme: &'static TagScheme,
     /// The contents of `tags.json`, which lists the types that accept tags.
     pub table: &'static str,
+    /// The oldest major version whose schema has no tags on the types for which the table has none.
+    pub oldest_major: u64,
 }
 
 impl ProviderRules {

@@ -66,7 +66,7 @@ pub struct ResourceType {
     pub id: Vec<IdForm>,
     /// The form of the full ID, for a type that is imported by just the cloud-generated part
     /// (`id`).
-    generated_id: Option<Box<IdForm>>,
+    pub(super) generated_id: Option<Box<IdForm>>,
     /// The ID that an `import` block takes, or the reason why the type must not be imported.
     pub import: Option<Arc<ImportRule>>,
     /// The placement parts that the type's own ID omits, although the IDs of its settings include

@@ -32,10 +32,11 @@ use crate::terragrunt::{Units, may_be_terragrunt_file};
 
 pub(crate) use discovery::completeness::Completeness;
 pub use discovery::discover;
+pub use discovery::lone_module::lone_module_input;
 pub use discovery::module_sources::{
     SourcePattern, is_local, is_path, local_directories, source_directory, source_patterns,
 };
-pub use discovery::provider_version::find_provider_version;
+pub use discovery::provider_version::{find_provider_version, may_use_provider_version};
 pub use discovery::refusals::Refusal;
 pub use discovery::root_modules::RootEvidence;
 pub(crate) use discovery::stack_definition::UnreadableState;

@@ -7,6 +7,7 @@
 
 mod apply_order;
 mod block_objects;
+mod compared_arguments;
 mod elsewhere;
 mod endpoint;
 mod explanation;
@@ -29,6 +30,7 @@ mod values;
 
 pub use apply_order::ApplyOrder;
 pub(crate) use block_objects::{BlockObjects, list_state_readers};
+pub(crate) use compared_arguments::{describe_absent_id, is_compared_role};
 pub use elsewhere::{RelationElsewhere, block_relations_elsewhere, relations_elsewhere};
 pub(crate) use endpoint::EndpointReport;
 pub use explanation::Explanation;
@@ -36,7 +38,7 @@ pub(crate) use explanation::{ConfiguredTag, ConfiguredTags};
 pub use explanation_json::explanation_json;
 pub(crate) use gap_phrases::describe_gap_reason;
 pub use harms::{harmful_findings, summarize_harms};
-pub(crate) use missing_identity::{MissingIdentity, Need, describe_comparison, is_compared_role};
+pub(crate) use missing_identity::{Heading, MissingIdentity, Need, UNKNOWN};
 pub use missing_owner::MissingOwner;
 pub use phrases::{
     Markup, describe_dependency, describe_state, name_in_stack, row_name, suggest_stacks_in,

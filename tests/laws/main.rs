@@ -19,6 +19,7 @@ mod evidence_laws;
 mod failures;
 mod filter_law;
 mod followed_law;
+mod id_form_law;
 mod incidents;
 mod law;
 mod law_trials;
@@ -92,6 +93,7 @@ fn list_trials(arguments: &Arguments) -> Vec<Trial> {
     let mut trials = trials![
         no_file_uses_the_test_attribute_that_this_runner_ignores,
         case_files::case_fails_unless_it_lists_exactly_the_expected_gaps,
+        id_form_law::recorded_arns_fit_the_forms_of_their_types,
         law::missing_or_unnecessary_except_line_fails_the_case,
         law::every_except_line_names_an_existing_invariant,
         law::every_invariant_is_listed_in_the_readme,

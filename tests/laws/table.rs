@@ -6,9 +6,9 @@ use super::law::Group::{Edit, Other, View};
 use super::law::Law;
 use super::{
     advice_law, allow_law, deployed_advice, deployed_laws, editor_laws, evidence_laws, filter_law,
-    followed_law, limit_law, link_laws, listed_law, loss_laws, remedy_law, same_name_laws,
-    scratch_law, secret_laws, spelling_laws, typing_law, unrelated_edit_law, verdict_laws,
-    view_laws,
+    followed_law, id_form_law, limit_law, link_laws, listed_law, loss_laws, remedy_law,
+    same_name_laws, scratch_law, secret_laws, spelling_laws, typing_law, unrelated_edit_law,
+    verdict_laws, view_laws,
 };
 
 /// The arguments of `Law::new` are:
@@ -62,6 +62,7 @@ pub const LAWS: &[Law] = &[
     Law::new(Other, "real-plan", 100, evidence_laws::recorded_plan_confirms_the_predicted_conflicts),
     Law::new(Other, "evidence", 120, evidence_laws::more_evidence_never_hides_a_conflict),
     Law::new(Other, "assumed", 100, deployed_laws::assumed_state_agrees_with_the_real_state).with_base(),
+    Law::new(Other, "id-form", 100, id_form_law::recorded_id_fits_the_form_shown_without_state),
     // These cover caching, limits, secrets and how the results are presented.
     Law::new(Other, "stored", 250, verdict_laws::results_do_not_depend_on_where_state_is_stored),
     Law::new(Other, "editor", 200, verdict_laws::editor_shows_every_finding_in_a_source_file),

@@ -71,6 +71,7 @@ pub use snapshot::diff::SnapshotDiff;
 pub use snapshot::edits::{list_edits, locate_deletion, locate_edit};
 pub use snapshot::interrupt::Interrupt;
 pub use snapshot::labels::{ScopeContradiction, find_scope_contradictions, list_set_scopes};
+pub use snapshot::lone_module::{list_module_files, lone_module};
 pub use snapshot::merge::Merge;
 pub use snapshot::skipped_files::is_skipped;
 pub use snapshot::tag_destination::{TagDestination, find_tag_destination, supports_block};

@@ -18,6 +18,7 @@ mod indexes;
 pub(crate) mod interrupt;
 pub(crate) mod labels;
 pub(crate) mod line_diff;
+pub(crate) mod lone_module;
 pub(crate) mod merge;
 pub(crate) mod merged_locations;
 pub(crate) mod missing_modules;

@@ -48,7 +48,9 @@ pub use managers::overlap_queries::{
     all_overlaps, is_listed, overlapping_rows, overlaps_with_keys_of, own_contents,
     removed_parents, reported_overlaps, rows_affected_by, rows_with_key, slot_overlaps,
 };
-pub use managers::unknown_scopes::{OtherScope, PossibleCollision, UnscopedNames, find_same_name};
+pub use managers::unknown_scopes::{
+    OtherScope, PossibleCollision, UnscopedNames, find_same_name, list_possible_managers,
+};
 pub use model::{
     AffectedConsumer, AffectedConsumers, Ambiguity, Certainty, Confidence, Conflict,
     ConflictSubject, Duplicate, Harm, HarmUncertainty, MissingOutput, ObjectKey, RowOrStack,

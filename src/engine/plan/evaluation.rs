@@ -37,6 +37,7 @@ mod lookups;
 mod manifests;
 mod map_keys;
 mod moved_blocks;
+mod named_parts;
 mod nested_blocks;
 mod object_references;
 mod output_sources;
@@ -106,6 +107,7 @@ pub(super) use instance_lists::Instance;
 pub use instances::{BlockInstances, InstanceId, Repetition};
 pub(super) use instances::{InstancePaths, is_repeated};
 pub(super) use moved_blocks::Moves;
+pub(super) use named_parts::spell_argument;
 pub(super) use object_references::LastingObjects;
 pub use output_sources::OutputSource;
 pub(super) use placement::PlacedProvider;
@@ -117,10 +119,11 @@ pub(super) use scope::EvaluationScope;
 pub(super) use servers::find_servers;
 pub use stack_values::{argument_or_blocks_value, argument_values, instance_count};
 pub(super) use tag_mention::find_tag_mention;
-pub(super) use tag_support::data_source_records_tags;
 pub use tag_support::{
-    Evidence, find_support, gets_identity, known_resource_types, missing_support, takes_tags,
+    Evidence, find_support, find_tags_rejection, gets_identity, known_resource_types,
+    may_reject_tags, missing_support, takes_tags,
 };
+pub(super) use tag_support::{data_source_records_tags, has_id_attribute};
 pub(super) use unread_modules::{ModuleCall, find_unread_call};
 pub(super) use value_flow::Flow;
 pub(super) use value_sources::{SourceAttribute, SourceValue, ValueSources};

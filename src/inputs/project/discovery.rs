@@ -12,6 +12,7 @@ mod declared_workspaces;
 pub mod discover;
 mod ignored_stacks;
 mod input_digest;
+pub(super) mod lone_module;
 pub(super) mod module_sources;
 mod old_copies;
 pub(crate) mod provider_version;

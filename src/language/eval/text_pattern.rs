@@ -94,9 +94,14 @@ impl TextPattern {
         &self.0
     }
 
+    /// Iterates over the strings before, between and after the gaps, including empty ones.
+    pub fn texts_around_gaps(&self) -> impl Iterator<Item = &str> + Clone {
+        self.0.split(GAP)
+    }
+
     /// Iterates over the non-empty strings between the gaps.
     pub fn known_parts(&self) -> impl Iterator<Item = &str> {
-        self.0.split(GAP).filter(|part| !part.is_empty())
+        self.texts_around_gaps().filter(|part| !part.is_empty())
     }
 
     /// Whether the pattern contains `character`.
@@ -108,11 +113,6 @@ impl TextPattern {
     /// null.
     pub fn has_text(&self) -> bool {
         self.0.contains(|character| character != GAP)
-    }
-
-    /// Whether the known text has a `*`, which [`Self::to_glob`] would make look like a gap.
-    pub fn has_asterisk(&self) -> bool {
-        self.0.contains('*')
     }
 
     /// Whether the gaps might be filled in to produce `text`. Conservatively returns true if either

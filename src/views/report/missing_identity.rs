@@ -1,57 +1,157 @@
-//! Describes a resource that isn't in any known state and whose identity can't be predicted: what
-//! is known about it, and the one reason why that isn't enough. The hover and `explain` share this,
-//! so that they agree.
+//! Describes a resource that isn't in any known state and whose identity can't be predicted. The
+//! hover and `explain` share this, so that they agree.
+//!
+//! The description starts from the block's type and text, so it also works outside any stack. An
+//! incomplete ID names what is missing, so it comes with a next step but needs no reason.
 
-use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{capitalize, join_briefly, join_with, quote_briefly};
-use gantrycd_identity::overlap::{OverlapRole, OverlapType};
-use gantrycd_identity::placeholder::has_placeholder;
-use gantrycd_identity::{Address, Mode, ProviderRules};
-use gantrycd_inputs::project::{ResourceId, StackId};
-use gantrycd_plan::predict::{KnownParts, MissingPart, find_known_parts};
-use gantrycd_plan::{GapReason, Stack, object_noun};
+use gantrycd_analysis::{Snapshot, lone_module};
+use gantrycd_base::text::{capitalize, join_briefly};
+use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::shown_id::ShownId;
+use gantrycd_identity::{Address, Mode, NoIdentity, ProviderRules};
+use gantrycd_inputs::config::{BlockHeader, ConfigFile, MergedBlock};
+use gantrycd_inputs::project::{NodeId, ResourceId, StackId};
+use gantrycd_plan::predict::{KnownId, KnownParts, MissingPart, find_known_parts};
+use gantrycd_plan::{GapReason, Stack};
 
+use super::compared_arguments::{describe_absent_id, describe_compared_arguments};
 use super::{EndpointReport, Markup, describe_gap_reason};
 
+/// The heading of a resource whose ID we know nothing about.
+pub(crate) const UNKNOWN: &str = "Identity unknown";
+
+const NO_IDENTITY: &str = "No identity";
+
+const NO_FORM: &str = "gantrycd doesn't know the form of this type's ID";
+
 pub(crate) struct MissingIdentity {
-    /// The incomplete ID or the name, or `None` if neither is known.
-    pub(crate) heading: Option<String>,
-    /// The ID with placeholders such as `<account>`, if nothing else is missing.
-    pub(crate) incomplete_id: Option<String>,
-    /// A sentence without a final period.
-    pub(crate) reason: String,
+    pub(crate) heading: Heading,
+    /// A sentence without a final period, unless the heading says enough.
+    pub(crate) reason: Option<String>,
     pub(crate) need: Need,
+}
+
+/// The first line of the description.
+pub(crate) enum Heading {
+    /// The IDs of the block's instances, which may have unknown parts.
+    Ids {
+        ids: Vec<ShownId>,
+        mode: Mode,
+        uses_default: bool,
+    },
+    /// What is said in place of an ID.
+    Text(String),
 }
 
 /// What would make the identity known.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) enum Need {
-    /// The state, which the reason already says.
-    RecordedId,
     State,
-    /// The account, project or subscription, which the state would reveal too.
-    Scope,
+    /// The scope with this noun, such as `account`, which the state would reveal too.
+    Scope(&'static str),
     Variables,
     /// This `scopes` key, to name a cluster or server.
     Endpoint(String),
     Nothing,
     /// The block is turned off.
     Instances,
-    /// The resource can't have an identity.
-    Impossible,
+}
+
+impl Heading {
+    fn new(known: &KnownParts, block: &MergedBlock) -> Option<Self> {
+        let (mode, resource_type, _) = block.base().resource()?;
+        let text = match (&known.id, &known.missing, mode) {
+            (_, MissingPart::Refused(reason), _) => format!("{NO_IDENTITY}: {reason}"),
+            (KnownId::Forms(ids), ..) => {
+                return Some(Self::Ids {
+                    ids: ids.clone(),
+                    mode,
+                    uses_default: known.uses_default,
+                });
+            }
+            (KnownId::Absent | KnownId::Possible, _, Mode::Data) => return None,
+            (KnownId::Absent, ..) => describe_absent_id(resource_type, Some(block)),
+            (_, MissingPart::Tags, _) | (.., Mode::Data) => UNKNOWN.to_owned(),
+            _ => describe_compared_arguments(resource_type, Some(block))
+                .unwrap_or_else(|| UNKNOWN.to_owned()),
+        };
+        Some(Self::Text(text))
+    }
+
+    /// Describes a block in a module that no stack uses. Returns `None` unless it is for one of the
+    /// clouds.
+    pub(crate) fn describe_outside_stacks(
+        snapshot: &Snapshot,
+        (file, block): (&ConfigFile, &BlockHeader),
+        markup: Markup,
+    ) -> Option<String> {
+        let module = lone_module(snapshot, file)?;
+        let root = module.node_module(NodeId::ROOT);
+        let id = ResourceId::new(NodeId::ROOT, root.declared_resource_index(file, block)?);
+        let resource = module.resource(id);
+        let source = root.provider_source_in_read_files(&root.provider_of(resource)?.name)?;
+        snapshot.registry.provider(&source).ok()?;
+        let known = find_known_parts(&module, &snapshot.registry, id, None)?;
+        let is_formless = resource.base().resource()?.0 == Mode::Managed
+            && !matches!(known.missing, MissingPart::Tags);
+        Some(match Self::new(&known, resource)? {
+            Self::Ids { ids, mode, .. } if mode == Mode::Managed && are_complete(&ids) => {
+                let (noun, ids) = (name_ids(&ids), list_ids(&ids, markup));
+                format!("{noun} in any stack that calls this module: {ids}")
+            }
+            Self::Text(text) if text == UNKNOWN && is_formless => format!("{UNKNOWN}. {NO_FORM}"),
+            heading => heading.describe(markup),
+        })
+    }
+
+    pub(crate) fn describe(&self, markup: Markup) -> String {
+        let (ids, mode, uses_default) = match self {
+            Self::Ids {
+                ids,
+                mode,
+                uses_default,
+            } => (ids, mode, uses_default),
+            Self::Text(text) => return markup.reason(text),
+        };
+        let start = match mode {
+            Mode::Managed if are_complete(ids) => name_ids(ids).to_owned(),
+            Mode::Managed => format!("Incomplete {}", name_ids(ids)),
+            Mode::Data => "Reads".to_owned(),
+        };
+        let assumption = uses_default.then_some(", assuming variable defaults");
+        let ids = list_ids(ids, markup);
+        format!("{start} {ids}{}", assumption.unwrap_or_default())
+    }
+}
+
+fn are_complete(ids: &[ShownId]) -> bool {
+    ids.iter().all(ShownId::is_complete)
+}
+
+fn name_ids(ids: &[ShownId]) -> &'static str {
+    if ids.len() == 1 { "ID" } else { "IDs" }
+}
+
+fn list_ids(ids: &[ShownId], markup: Markup) -> String {
+    join_briefly(ids.len(), ids.iter().map(|it| markup.code(it)))
 }
 
 impl MissingIdentity {
-    /// Describes the instance `only`, or the block as a whole if that is `None`.
+    /// Describes the instance `only`, or the block as a whole if that is `None`. Returns `None` if
+    /// the block involves no object that could be compared.
     pub(crate) fn find(
         snapshot: &Snapshot,
         (stack, id): (StackId, ResourceId),
         only: Option<&Address>,
     ) -> Option<Self> {
         let stack = snapshot.stacks.plan(stack);
-        let known = find_known_parts(stack, &snapshot.registry, id, only)?;
-        let block = stack.resource(id).base().block();
-        let (mode, resource_type, _) = block.resource()?;
+        let block = stack.resource(id);
+        let (mode, resource_type, _) = block.base().resource()?;
+        if !stack.has_objects(resource_type, &snapshot.registry) {
+            return None;
+        }
+        let mut known = find_known_parts(stack, &snapshot.registry, id, only)?;
+        let source = stack.provider_source(Some(id), resource_type);
         let subject = Subject {
             snapshot,
             stack,
@@ -59,42 +159,16 @@ impl MissingIdentity {
             mode,
             resource_type,
         };
-        let unsupported = snapshot
-            .registry
-            .provider(&stack.provider_source(Some(id), resource_type))
-            .err();
-        let (reason, need) = match &unsupported {
-            Some(reason) if !matches!(known.missing, MissingPart::NoInstance) => {
-                subject.explain_without_id(&reason.to_string())
+        if snapshot.registry.provider(&source).is_err() {
+            known.id = KnownId::Absent;
+            if mode == Mode::Managed && OverlapType::find(resource_type).is_none() {
+                known.missing = MissingPart::Refused(NoIdentity::UnsupportedProvider);
             }
-            _ => subject.explain(&known),
-        };
-        let incomplete_id = match &known.missing {
-            MissingPart::Placement { incomplete_id, .. } if known.names.len() <= 1 => {
-                incomplete_id.clone().filter(|it| !has_placeholder(it))
-            }
-            _ => None,
-        };
-        let heading = match (&incomplete_id, mode) {
-            _ if need == Need::Instances => None,
-            (Some(id), Mode::Managed) => {
-                Some(format!("Incomplete ID {}", Markup::Markdown.code(id)))
-            }
-            (Some(id), Mode::Data) => Some(format!("Reads {}", Markup::Markdown.code(id))),
-            (None, _) => subject.describe_name(&known, unsupported.is_none()),
-        };
-        // Most providers have no rules, so don't add a hover that has nothing else to say.
-        if heading.is_none() && unsupported.is_some() && need == Need::Impossible {
-            return None;
         }
-        let suffix = if known.uses_default {
-            ", assuming variable defaults"
-        } else {
-            ""
-        };
+        let heading = Heading::new(&known, block)?;
+        let (reason, need) = subject.explain(&known);
         Some(Self {
-            heading: heading.map(|it| it + suffix),
-            incomplete_id,
+            heading,
             reason,
             need,
         })
@@ -110,181 +184,106 @@ struct Subject<'a> {
 }
 
 impl Subject<'_> {
-    /// Formats the names and region as Markdown, as in ``Queue: `orders` in eu-west-1``. We only
-    /// know nouns such as "queue" for providers that have identity rules.
-    fn describe_name(&self, known: &KnownParts, has_noun: bool) -> Option<String> {
-        let noun = if has_noun {
-            object_noun(self.resource_type)
-        } else {
-            "object"
-        };
-        let mut globs = known.names.iter().map(|it| it.to_glob());
-        // `serviceAccount:*` would only name a kind of principal, and look like a wildcard.
-        let has_known_part =
-            globs.any(|it| it.contains(char::is_alphanumeric) && !it.ends_with(":*"));
-        let start = match self.mode {
-            _ if !has_known_part => return None,
-            Mode::Managed if !has_noun => "Named".to_owned(),
-            Mode::Managed => capitalize(noun) + ":",
-            Mode::Data => format!("Reads the {noun}"),
-        };
-        let markup = Markup::Markdown;
-        let names = known.names.iter().map(|it| markup.code(it.to_glob()));
-        let region = known
-            .region
-            .as_ref()
-            .map(|it| format!(" in {}", markup.reason(it)));
-        let mut names = join_briefly(known.names.len(), names);
-        if known.names.iter().any(|it| it.as_whole_text().is_none())
-            && known.names.iter().all(|it| !it.has_asterisk())
-        {
-            names += " (`*` is an unknown part)";
-        }
-        Some(format!(
-            "{} {names}{}",
-            markup.reason(start),
-            region.unwrap_or_default()
-        ))
-    }
-
-    fn explain(&self, known: &KnownParts) -> (String, Need) {
-        let (cause, need) = match &known.missing {
-            MissingPart::Refused(reason) => {
-                return (
-                    format!("It has no identity, because {reason}"),
-                    Need::Impossible,
-                );
-            }
-            MissingPart::Identity => {
-                return self.explain_without_id("gantrycd has no identity rule for this type");
-            }
-            MissingPart::NoInstance => {
+    fn explain(&self, known: &KnownParts) -> (Option<String>, Need) {
+        match (&known.missing, &known.id) {
+            (MissingPart::Refused(_), _) => (None, Need::Nothing),
+            (MissingPart::NoInstance, _) => {
                 let values = if self.stack.has_unverifiable_defaults() {
                     "the variables' defaults"
                 } else {
                     "the known variable values"
                 };
                 let reason = format!(
-                    "With {values}, `count` or `for_each` turns this block or its \
-                     module off"
+                    "With {values}, `count` or `for_each` turns this block or its module off"
                 );
-                return (reason, Need::Instances);
+                (Some(reason), Need::Instances)
             }
-            MissingPart::RecordedId => return self.explain_recorded_id(),
-            MissingPart::Endpoint => ("its provider may use a custom endpoint".into(), Need::State),
-            MissingPart::Arguments(values) if values.is_empty() => {
-                return self.explain_recorded_id();
+            (_, KnownId::Possible) if !self.has_compared_arguments() => {
+                (Some(NO_FORM.to_owned()), Need::Nothing)
             }
-            MissingPart::Arguments(values) => {
-                let has_variables = values.iter().any(|it| it.starts_with("var."));
-                let names = quote_briefly(values.len(), values);
-                let (noun, verb) = if values.len() == 1 {
-                    ("value", "is")
-                } else {
-                    ("values", "are")
-                };
-                let need = if has_variables {
-                    Need::Variables
-                } else {
-                    Need::State
-                };
-                (format!("the {noun} of {names} {verb} unknown"), need)
+            (_, KnownId::Absent | KnownId::Possible) => self.explain_by_arguments(),
+            (missing, KnownId::Forms(ids)) => {
+                let (cause, need) = self.explain_id(missing, known.uses_default);
+                // An emulator's IDs may not even have this form.
+                let is_evident = !are_complete(ids) && !matches!(missing, MissingPart::Endpoint);
+                let reason = format!("Not compared by ID, because {cause}");
+                ((!is_evident).then_some(reason), need)
             }
-            MissingPart::Placement { nouns, .. } => {
-                let verb = if nouns.len() == 1 { "is" } else { "are" };
-                let need = if nouns[..] == [self.scope_noun()] {
-                    Need::Scope
-                } else {
-                    Need::State
-                };
-                (
-                    format!("the {} {verb} unknown", join_with("and", nouns)),
-                    need,
-                )
+            (missing, KnownId::WithoutForm) => {
+                let (cause, need) = self.explain_id(missing, known.uses_default);
+                (Some(capitalize(&cause)), need)
             }
-            MissingPart::Tags => (
-                "its tags are unknown, and could set a realm".into(),
-                Need::State,
-            ),
-            MissingPart::Provider => ("its provider configuration is unknown".into(), Need::State),
-            MissingPart::UnknownInstances => (
-                "the value of `count` or `for_each` is unknown".into(),
-                Need::State,
-            ),
+        }
+    }
+
+    /// Explains why a resource's ID isn't its identity yet, in a clause that can follow "because".
+    fn explain_id(&self, missing: &MissingPart, uses_default: bool) -> (String, Need) {
+        let (cause, need) = match missing {
+            MissingPart::Arguments {
+                has_root_variable: true,
+            } => ("its arguments are unknown", Need::Variables),
+            MissingPart::Placement {
+                is_only_scope: true,
+            } => return self.explain_scope(Need::Scope(self.scope_noun())),
+            MissingPart::Endpoint => ("its provider may use a custom endpoint", Need::State),
+            MissingPart::Tags => ("its tags are unknown, and could set a realm", Need::State),
+            MissingPart::Provider => ("its provider configuration is unknown", Need::State),
+            MissingPart::UnknownInstances => {
+                ("the value of `count` or `for_each` is unknown", Need::State)
+            }
             MissingPart::Deployment => (
-                "its directory has no state and looks like an example or a module".into(),
+                "its directory has no state and looks like an example or a module",
                 Need::Nothing,
             ),
             // The stack relies on defaults, but this resource may not.
             MissingPart::ConfirmedDefault
-                if !known.uses_default
-                    && self.find_gap() != Some(GapReason::UnconfirmedDefault) =>
+                if uses_default || self.find_gap() == Some(GapReason::UnconfirmedDefault) =>
             {
-                return self.explain_recorded_id();
+                let cause = describe_gap_reason(GapReason::UnconfirmedDefault);
+                return (cause, Need::Variables);
             }
-            MissingPart::ConfirmedDefault => (
-                describe_gap_reason(GapReason::UnconfirmedDefault),
-                Need::Variables,
+            _ if self.awaits_state() => (
+                "its ID comes from the state, which hasn't been fetched",
+                Need::State,
             ),
+            _ if self.mode == Mode::Data => (
+                "its ID is only known once Terraform reads it",
+                Need::Nothing,
+            ),
+            _ => ("its ID is only known after an apply", Need::Nothing),
         };
-        (self.state_effect(&cause), need)
+        (cause.to_owned(), need)
     }
 
-    fn explain_recorded_id(&self) -> (String, Need) {
-        if self.awaits_state() {
-            let reason = "Its ID comes from the state, which hasn't been fetched";
-            return (reason.to_owned(), Need::RecordedId);
-        }
-        let reason = match self.mode {
-            Mode::Managed => "Its ID is only known after an apply",
-            Mode::Data => "Its ID is only known once Terraform reads it",
-        };
-        (reason.to_owned(), Need::Nothing)
+    fn explain_scope(&self, need: Need) -> (String, Need) {
+        (format!("the {} is unknown", self.scope_noun()), need)
     }
 
-    /// Explains whether a resource that can't have an identity is compared by its arguments instead.
-    /// `cause` says why it has none.
-    fn explain_without_id(&self, cause: &str) -> (String, Need) {
-        if self.mode == Mode::Data {
-            return (String::new(), Need::Impossible);
-        }
+    /// Says why a resource that is normally compared by its arguments isn't. Fetching the state
+    /// wouldn't give it an ID, so that is never the next step.
+    fn explain_by_arguments(&self) -> (Option<String>, Need) {
         let registry = &self.snapshot.registry;
-        let is_compared = self.stack.compares_all_instances(self.id, registry);
-        let (cause, need) = match self.find_gap().filter(|_| !is_compared) {
-            _ if !has_key(self.resource_type) => {
-                return (describe_comparison(false, cause), Need::Impossible);
-            }
-            None => return (describe_comparison(true, cause), Need::Impossible),
-            Some(GapReason::NoRule | GapReason::UnsupportedProvider) => {
-                return (describe_comparison(false, cause), Need::Impossible);
-            }
+        let gap = self.find_gap().filter(|_| {
+            self.has_compared_arguments() && !self.stack.compares_all_instances(self.id, registry)
+        });
+        let (cause, need) = match gap {
+            None => return (None, Need::Nothing),
             Some(GapReason::UnknownEndpoint) => {
                 let key = EndpointReport::for_block(self.snapshot, self.stack.id, self.id)
                     .and_then(|it| it.missing_key());
-                (
-                    format!("the {} is unknown", self.scope_noun()),
-                    key.map_or(Need::Nothing, Need::Endpoint),
-                )
+                self.explain_scope(key.map_or(Need::Nothing, Need::Endpoint))
             }
-            Some(GapReason::UnknownScope) => {
-                (format!("the {} is unknown", self.scope_noun()), Need::Scope)
-            }
+            Some(GapReason::UnknownScope) => self.explain_scope(Need::Nothing),
             Some(gap @ GapReason::UnconfirmedDefault) => {
                 (describe_gap_reason(gap), Need::Variables)
             }
-            Some(GapReason::NoState) if self.awaits_state() => {
-                ("the state hasn't been fetched".into(), Need::RecordedId)
-            }
-            Some(GapReason::NoState) => (
-                "this stack has no state or remote backend".into(),
-                Need::Nothing,
-            ),
-            Some(GapReason::UnknownValue) => {
-                ("some of its arguments are unknown".into(), Need::State)
-            }
-            Some(gap) => (describe_gap_reason(gap), Need::State),
+            Some(gap) => (describe_gap_reason(gap), Need::Nothing),
         };
-        (self.state_effect(&cause), need)
+        (Some(format!("Not compared yet, because {cause}")), need)
+    }
+
+    fn has_compared_arguments(&self) -> bool {
+        describe_compared_arguments(self.resource_type, None).is_some()
     }
 
     fn find_gap(&self) -> Option<GapReason> {
@@ -305,40 +304,9 @@ impl Subject<'_> {
         stack.state.is_none() && !stack.is_never_applied() && stack.completeness.is_deployed()
     }
 
-    fn state_effect(&self, cause: &str) -> String {
-        match self.mode {
-            Mode::Managed => format!("Duplicates may go unnoticed, because {cause}"),
-            Mode::Data => format!("It can't be matched with other stacks by ID, because {cause}"),
-        }
-    }
-
     fn scope_noun(&self) -> &'static str {
         ProviderRules::for_type(self.resource_type)
             .behavior
             .scope_noun()
-    }
-}
-
-/// Whether two resources of this type can be found to conflict from their arguments.
-fn has_key(resource_type: &str) -> bool {
-    let rules = OverlapType::find(resource_type)
-        .into_iter()
-        .flat_map(|it| &it.rules);
-    rules.map(|id| id.rule().role).any(is_compared_role)
-}
-
-pub(crate) fn is_compared_role(role: OverlapRole) -> bool {
-    matches!(
-        role,
-        OverlapRole::Slot | OverlapRole::List | OverlapRole::Child
-    )
-}
-
-/// Says whether a resource without an identity is still compared. `cause` says why it has none.
-pub(crate) fn describe_comparison(is_compared: bool, cause: &str) -> String {
-    if is_compared {
-        "Checked for duplicates by its arguments, because this type has no ID to compare".to_owned()
-    } else {
-        format!("Not checked for duplicates, because {cause}")
     }
 }

@@ -16,8 +16,8 @@ use gantrycd_inputs::config::{BlockHeader, BlockRef, ConfigFile, MoveEndpoint};
 use gantrycd_inputs::project::{NodeId, StackId, normalize};
 use gantrycd_plan::Stack;
 
-use super::describe_gap_reason;
 use super::suggestions::{find_nearest, not_found_message};
+use super::{Heading, Markup, describe_gap_reason};
 
 /// How a query was interpreted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -117,6 +117,9 @@ pub enum QueryError {
     NoBlock(String),
     #[error("{0} is in a `{1}` block; only resources can be explained")]
     OtherBlock(String, String),
+    /// Holds the location, and what the block alone reveals about its ID.
+    #[error("no stack uses the block at {0}. {1}")]
+    UnusedResource(String, String),
     #[error("no stack uses the block at {0}")]
     UnusedBlock(String),
     /// Nothing matched. The message suggests a similar address or identity, or explains that the
@@ -359,7 +362,11 @@ impl<'a> ResourceQuery<'a> {
             keyword => return Err(QueryError::OtherBlock(location, keyword.into())),
         };
         if found.is_empty() {
-            return Err(QueryError::UnusedBlock(location));
+            let id = Heading::describe_outside_stacks(self.snapshot, (file, &block), Markup::Plain);
+            return Err(match id {
+                Some(id) => QueryError::UnusedResource(location, id),
+                None => QueryError::UnusedBlock(location),
+            });
         }
         Ok(found)
     }

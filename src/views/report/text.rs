@@ -22,8 +22,8 @@ use gantrycd_language::eval::Location;
 use super::phrases::name_resource;
 use super::uses::{end_address, locate_end};
 use super::{
-    Explanation, IdentityStatus, Markup, MissingIdentity, Need, QueryKind, Relation,
-    ResourceMatches, RowRelation, describe_gap_reason, group_by_phrase, row_name,
+    Explanation, IdentityStatus, Markup, MissingIdentity, QueryKind, Relation, ResourceMatches,
+    RowRelation, describe_gap_reason, group_by_phrase, row_name,
 };
 
 /// The width of wrapped text, in characters.
@@ -244,20 +244,14 @@ impl ReportPrinter<'_> {
             .and_then(|(id, _)| {
                 MissingIdentity::find(self.snapshot, (explanation.stack, id), Some(address))
             });
-        let text = match &missing {
-            Some(MissingIdentity {
-                incomplete_id: Some(id),
-                ..
-            }) => format!("{id} (incomplete)"),
-            Some(missing) if missing.need == Need::Impossible => "none".to_owned(),
-            _ if self.has_state(explanation) => "none yet: it is not in the state".to_owned(),
-            _ => "unknown".to_owned(),
+        let Some(missing) = missing else {
+            return self.write_field("identity", "unknown");
         };
-        self.write_field("identity", &text);
-        if let Some(missing) =
-            missing.filter(|it| !it.reason.is_empty() && explanation.gap.is_none())
-        {
-            self.write_field("", &missing.reason);
+        // Don't wrap the line, because an unknown part of an ID can contain spaces.
+        let heading = escape_control_characters(&missing.heading.describe(Markup::Plain));
+        self.write_line(&format!("  {:<10} {heading}", "identity"));
+        if let Some(reason) = missing.reason.filter(|_| explanation.gap.is_none()) {
+            self.write_field("", &reason);
         }
     }
 

@@ -1107,7 +1107,7 @@ fn resources_without_a_state_are_explained_from_configuration() {
         (
             "aws_sqs_queue.missing_provider",
             &[
-                "  identity   unknown",
+                "  identity   Incomplete ID arn:aws:sqs:<region>:<account>:<name>",
                 "  state      this stack has no state",
                 not_known,
                 "                   from an unknown provider block",

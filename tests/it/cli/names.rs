@@ -97,7 +97,7 @@ fn state(name: &str) -> String {
         queue("kept", "live", Value::Null),
         queue("gone", "old", Value::Null),
         queue("many", name, name.into()),
-        queue("many", name, "b".into()),
+        queue("many", "valid", "b".into()),
         queue(name, "other", Value::Null),
     ];
     let outputs = json!({ name: { "value": 1 }, "described": { "value": 1 } });

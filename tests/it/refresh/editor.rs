@@ -85,7 +85,7 @@ fn fetched_state_updates_hovers_and_diagnostics_immediately() {
     editor.open("a/main.tf");
     let before = hover_bucket(&mut editor);
     assert!(
-        before.starts_with("Identity unknown") && before.contains("`gantrycd-ls init`"),
+        before.starts_with("Incomplete ID") && before.contains("`gantrycd-ls init`"),
         "{before}"
     );
 

@@ -177,7 +177,7 @@ fn note_about_a_possible_duplicate_says_which_information_is_missing() {
             "provider \"aws\" { profile = \"p\" }\n",
             "aws_sqs_queue",
             r#"name = "x""#,
-            "the account and the region are unknown",
+            "account and region, which are unknown",
             true,
         ),
         (

@@ -68,70 +68,51 @@ fn hover_explains_why_a_resources_cloud_id_cannot_be_fully_predicted() {
         }
     "#};
     const FETCH_STATE: Option<&str> = Some(r#"Quick fix: "Fetch state""#);
-    const SET_VAR_FILES: Option<&str> = Some("`var_files`");
-    // Each case has a resource's type and arguments, and the hover's exact first line. Then come
-    // fragments of the second line: the reason why the ID is incomplete, and the remedy.
-    for (resource_type, argument, heading, reason, remedy) in [
+    // Each case has a resource's type and arguments, the hover's exact first line, and part of its
+    // second line.
+    for (resource_type, argument, heading, rest) in [
         (
             "aws_sqs_queue",
             r#"name = "jobs""#,
             "Incomplete ID `arn:aws:sqs:eu-west-1:<account>:jobs`",
-            Some("account is unknown"),
             FETCH_STATE,
         ),
         (
             "aws_iam_role",
             r#"name = "${var.env}-ci""#,
             "Incomplete ID `arn:aws:iam::<account>:role/dev-ci`, assuming variable defaults",
-            Some("account is unknown"),
             FETCH_STATE,
         ),
         (
             "aws_iam_role",
             r#"name = lower(join("-", [var.open, "CI"]))"#,
-            "Role: `*-ci` (`*` is an unknown part)",
-            Some("`var.open` is unknown"),
-            SET_VAR_FILES,
+            "Incomplete ID `arn:aws:iam::<account>:role/<var.open>-ci`",
+            Some("`var_files`"),
         ),
-        // A name that contains a sensitive value is not shown.
+        // A sensitive value is named instead of shown.
         (
             "aws_iam_role",
-            r#"name = format("%s-ci", var.secret)"#,
-            "Identity unknown",
-            Some("comes from the state"),
+            r#"name = "${var.secret}-ci""#,
+            "Incomplete ID `arn:aws:iam::<account>:role/<var.secret>-ci`",
             FETCH_STATE,
         ),
-        (
-            "aws_iam_account_alias",
-            r#"account_alias = "acme""#,
-            "Setting: `acme`",
-            Some("account is unknown"),
-            FETCH_STATE,
-        ),
-        (
-            "fastly_service_vcl",
-            r#"name = upper("cdn")"#,
-            "Named `CDN`",
-            Some("no identity rules for this provider"),
-            None,
-        ),
-        (
-            "kubernetes_namespace",
-            indoc! {r#"
-                metadata {
-                 name = "web"
-                }"#},
-            "Named `web`",
-            Some("cluster is unknown"),
-            Some("`scopes = "),
-        ),
-        // AWS assigns a VPC's ID, so it can't be predicted.
         (
             "aws_vpc",
             "",
-            "Identity unknown",
-            Some("comes from the state"),
+            "Incomplete ID `arn:aws:ec2:eu-west-1:<account>:vpc/<generated>`",
             FETCH_STATE,
+        ),
+        (
+            "google_compute_network",
+            r#"name = "net""#,
+            "Incomplete ID `projects/<project>/global/networks/net`",
+            FETCH_STATE,
+        ),
+        (
+            "azurerm_resource_group",
+            "name = var.open",
+            "Incomplete ID `/subscriptions/<subscription>/resourceGroups/<var.open>`",
+            Some("`var_files`"),
         ),
         // A bucket's ARN has no account or region, so nothing is missing.
         (
@@ -139,16 +120,29 @@ fn hover_explains_why_a_resources_cloud_id_cannot_be_fully_predicted() {
             r#"bucket = "files""#,
             "Predicted identity: `arn:aws:s3:::files`",
             None,
+        ),
+        (
+            "aws_s3_bucket_policy",
+            r#"bucket = "files""#,
+            "No ID of its own. Compared with other stacks by `bucket`",
             None,
         ),
         (
-            "google_project_iam_member",
-            indoc! {r#"
-                project = "shop-prod"
-                role = "r"
-                member = "m""#},
-            "Grant: `m`",
-            Some("by its arguments"),
+            "aws_route",
+            "route_table_id = aws_route_table.t.id",
+            "No ID of its own. Compared with other stacks by `route_table_id`",
+            Some("Not compared yet"),
+        ),
+        (
+            "kubernetes_namespace",
+            r#"metadata { name = "web" }"#,
+            "No identity. Compared with other stacks by `metadata.name`",
+            Some("`scopes = "),
+        ),
+        (
+            "fastly_service_vcl",
+            r#"name = "cdn""#,
+            "No identity: gantrycd has no identity rules for this provider",
             None,
         ),
     ] {
@@ -163,18 +157,9 @@ fn hover_explains_why_a_resources_cloud_id_cannot_be_fully_predicted() {
         let (text, _) = editor.hover_at("live/b/main.tf", IN_HEADER).unwrap();
         let lines = Vec::from_iter(text.split("  \n"));
         assert_eq!(lines[0], heading);
-        // There is only a second line if there is a reason.
-        assert_eq!(lines.len(), 1 + usize::from(reason.is_some()), "{text}");
-        assert!(
-            reason
-                .into_iter()
-                .chain(remedy)
-                .all(|it| lines[1].contains(it)),
-            "{text}"
-        );
-        // The remedy is one more sentence, so this checks that there is at most one remedy.
-        let sentence_breaks = text.matches(". ").count();
-        assert_eq!(sentence_breaks, usize::from(remedy.is_some()), "{text}");
+        assert_eq!(lines.len(), 1 + usize::from(rest.is_some()), "{text}");
+        assert!(rest.is_none_or(|it| lines[1].contains(it)), "{text}");
+        assert_eq!(text.contains("Fetch state"), rest == FETCH_STATE, "{text}");
     }
     // Without a provider block the region is unknown too, and with an incomplete backend the state
     // can't be fetched, so the remedy changes.
@@ -344,7 +329,7 @@ fn hover_hides_secrets_and_policy_documents() {
         "#},
     );
     let mut editor = TestEditor::start(clone.root());
-    // No hover may contain the secret. The two queues show their name as `jobs-*` instead.
+    // No hover may contain the secret. The two queues name the variable instead.
     for (file, shows_masked_name) in [
         ("m/main.tf", true),
         ("live/b/queue.tf", true),
@@ -352,7 +337,7 @@ fn hover_hides_secrets_and_policy_documents() {
     ] {
         let (text, _) = editor.hover_at(file, IN_HEADER).unwrap();
         assert!(
-            !text.contains("plumtree") && text.contains("`jobs-*`") == shows_masked_name,
+            !text.contains("plumtree") && text.contains(":jobs-<var.") == shows_masked_name,
             "{text}"
         );
     }
@@ -375,7 +360,7 @@ fn hover_in_a_shared_module_mentions_the_unknown_account_once() {
     let (text, _) = TestEditor::start(clone.root())
         .hover_at("m/main.tf", IN_HEADER)
         .unwrap();
-    assert_eq!(text.matches("account is unknown").count(), 1, "{text}");
+    assert_eq!(text.matches("<account>").count(), 1, "{text}");
 }
 
 #[test]
@@ -433,6 +418,6 @@ fn hover_says_no_instances_only_if_count_is_zero_in_every_call_of_the_module() {
         let (text, _) = editor
             .hover_at("modules/network/main.tf", IN_HEADER)
             .unwrap();
-        assert_eq!(!text.contains("No instances"), has_instances, "{text}");
+        assert_eq!(!text.contains("turns this block"), has_instances, "{text}");
     }
 }

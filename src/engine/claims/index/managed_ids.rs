@@ -29,7 +29,7 @@ impl StackFacts {
         let unscoped = self
             .unscoped_names
             .iter()
-            .filter(|it| !it.is_tentative)
+            .filter(|it| !it.is_tentative && !it.has_unset_location)
             .filter_map(|it| match &it.name {
                 UniqueName::Id { id, .. } => Some((&it.address, id, Some(&it.key))),
                 UniqueName::Slot(_) => None,

@@ -23,6 +23,7 @@ pub(crate) struct UnscopedName {
     pub(crate) address: Address,
     pub(crate) key: ScopeKey,
     pub(crate) is_tentative: bool,
+    pub(crate) has_unset_location: bool,
     /// Whether the resource is in a downloaded module whose call has an ignore comment.
     pub(crate) is_ignored: bool,
 }
@@ -40,6 +41,7 @@ impl UnscopedName {
                 name: new.name.clone(),
                 address: new.address.clone(),
                 is_tentative: stack.completeness.is_tentative(),
+                has_unset_location: new.has_unset_location,
                 is_ignored: is_ignored_at_call(stack, new.block),
             })
         });

@@ -14,8 +14,8 @@
 
 use std::collections::BTreeMap;
 
-use gantrycd_identity::Address;
 use gantrycd_identity::placeholder::{find_unknown_part, last_name};
+use gantrycd_identity::{Address, Identity};
 use gantrycd_inputs::project::{OtherClaim, StackId};
 use gantrycd_plan::{ScopeKey, UniqueName};
 use rayon::prelude::*;
@@ -23,7 +23,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::index::ClaimIndex;
 use crate::index::facts::{StackFacts, UseRole};
-use crate::index::scoped_names::short_hash;
+use crate::index::scoped_names::{UnscopedName, short_hash};
 
 /// The maximum number of colliding stacks to consider per name, since one name can occur in
 /// thousands of stacks.
@@ -46,6 +46,8 @@ pub struct PossibleCollision<'a> {
     pub other_scope: OtherScope<'a>,
     /// The addresses of the resources in `stack`, sorted and never empty.
     pub addresses: Vec<&'a Address>,
+    /// Whether the collision also depends on a region that `stack` leaves to the environment.
+    pub has_unset_location: bool,
 }
 
 /// A stack that uses a unique name, and the scope in which it does.
@@ -136,6 +138,28 @@ pub fn find_same_name<'a>(
             .objects
             .select(|key| !key.is_reader && find_unknown_part(id, other.objects.id(key)).is_some());
         Some(&scoped.next()?.address)
+    })
+}
+
+/// Lists the other stacks that would manage the object with this identity if their unknown scope
+/// turned out to be the object's. Each comes with the `scopes` entry that would tell.
+pub fn list_possible_managers<'a>(
+    claims: &'a ClaimIndex,
+    stack: StackId,
+    identity: &'a Identity,
+) -> impl Iterator<Item = (StackId, &'a ScopeKey)> {
+    let is_same = move |it: &&UnscopedName| match &it.name {
+        UniqueName::Id { id, realm, .. } => {
+            last_name(id) == last_name(&identity.id)
+                && *realm == identity.realm
+                && find_unknown_part(id, &identity.id).is_some()
+        }
+        UniqueName::Slot(_) => false,
+    };
+    claims.all_facts().filter_map(move |other| {
+        let mut names = other.unscoped_names.iter().filter(|it| !it.is_ignored);
+        let name = names.find(is_same)?;
+        (!may_be_one_stack(claims.facts(stack), other)).then_some((other.id, &name.key))
     })
 }
 
@@ -250,6 +274,7 @@ fn largest_collision<'a>(
         let names = wanted.clone();
         let names =
             names.filter(|it| it.key == *key && users[&it.name].binary_search(&user).is_ok());
+        let has_unset_location = names.clone().any(|it| it.has_unset_location);
         let mut addresses: Vec<_> = names.map(|unscoped| &unscoped.address).collect();
         addresses.sort_unstable();
         addresses.dedup();
@@ -259,6 +284,7 @@ fn largest_collision<'a>(
             other: user.stack,
             other_scope: user.scope,
             addresses,
+            has_unset_location,
         }
     });
     collisions.max_by_key(|collision| collision.addresses.len())

@@ -121,12 +121,12 @@ fn keeps_text(constraint: &Expression) -> bool {
     )
 }
 
-fn is_directive(part: &TemplatePart) -> bool {
+pub(super) fn is_directive(part: &TemplatePart) -> bool {
     matches!(part, TemplatePart::If(..) | TemplatePart::For(_))
 }
 
 impl EvaluationScope<'_> {
-    fn pattern(&self, expression: &Expression) -> TextPattern {
+    pub(super) fn pattern(&self, expression: &Expression) -> TextPattern {
         let mut pattern = TextPattern::default();
         self.append(expression, &mut pattern);
         pattern

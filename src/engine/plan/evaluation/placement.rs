@@ -19,7 +19,8 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 use gantrycd_identity::{
-    Address, InstanceKey, Mode, Placement, PlacementPart, ProviderRules, ResourceType, StateRow,
+    Address, InstanceKey, LOCATION_ARGUMENTS, Mode, Placement, PlacementPart, ProviderRules,
+    ResourceType, StateRow,
 };
 use gantrycd_inputs::config::{ProviderRef, provider_name};
 use gantrycd_inputs::settings::ScopeSetting;
@@ -41,6 +42,8 @@ pub(crate) struct PlacedProvider {
     /// Whether the block may point the provider at an endpoint outside its cloud, such as an
     /// emulator.
     pub may_be_emulated: bool,
+    /// Whether the block may set a region or zone. If not, the environment chooses them.
+    pub may_set_location: bool,
     /// The endpoint, for providers that are scoped to a cluster or server instead of an account.
     pub endpoint: Option<Endpoint>,
     /// The key for this configuration in the `scopes` setting. `None` for a block in a child
@@ -147,6 +150,14 @@ impl<'a> Evaluation<'a> {
                 (Placement::default(), false)
             }
         };
+        let may_set_location = match &serving {
+            ResolvedProviderBlock::Known(it) => {
+                let mut names = LOCATION_ARGUMENTS.iter();
+                !it.block.is_complete() || names.any(|name| it.block.attribute(name).is_some())
+            }
+            ResolvedProviderBlock::Implicit => false,
+            ResolvedProviderBlock::Unknown => true,
+        };
         let (scope_key, setting) = self.find_scope_setting(rules, &source, &serving);
         let provider = Rc::new(PlacedProvider {
             key: key.clone(),
@@ -154,6 +165,7 @@ impl<'a> Evaluation<'a> {
             rules,
             configured,
             may_be_emulated,
+            may_set_location,
             endpoint: rules
                 .endpoint()
                 .map(|it| self.find_endpoint(it, &serving, setting.as_ref())),

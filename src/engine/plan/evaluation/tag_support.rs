@@ -12,8 +12,11 @@ use std::collections::HashSet;
 use std::sync::OnceLock;
 
 use gantrycd_base::text::quote;
-use gantrycd_identity::{CLOUDS, IdSource, Mode, ResourceType, TagScheme};
-use gantrycd_inputs::project::{ProviderSchema, TagSupport, TagSupportEntry};
+use gantrycd_identity::replacement::ProviderVersion;
+use gantrycd_identity::{CLOUDS, IdSource, Mode, ProviderRules, ResourceType, TagScheme};
+use gantrycd_inputs::project::{
+    ProviderSchema, TagSupport, TagSupportEntry, may_use_provider_version,
+};
 use gantrycd_inputs::state::RecordedRow;
 use rustc_hash::FxHashMap;
 use serde::Deserialize;
@@ -100,6 +103,43 @@ pub fn missing_support(
     (takes != TagSupport::Map).then(|| (takes, evidence.evidence()))
 }
 
+/// Whether the bundled table says that a resource type has no tags argument.
+pub fn may_reject_tags(resource_type: &str) -> bool {
+    find_entry(resource_type)
+        .is_some_and(|it| matches!(it.tags, TagSupport::None | TagSupport::Blocks))
+}
+
+fn find_entry(resource_type: &str) -> Option<&'static TagSupportEntry> {
+    let source = ProviderRules::for_type(resource_type).public_source()?;
+    bundled_table(&source)?.resources.get(resource_type)
+}
+
+/// For a type that [may reject](may_reject_tags) a tags argument, returns the form of tags that it
+/// supports and the evidence. Returns `None` if the stack's provider version may accept it.
+pub fn find_tags_rejection(
+    stack: &StackContext,
+    resource_type: &str,
+    source: &str,
+) -> Option<(TagSupport, Evidence)> {
+    // The state can show that the type takes tags, but it may predate the version that added them.
+    missing_support(stack, resource_type, source)?;
+    match schema_support(stack, resource_type, source) {
+        Some((TagSupport::None, schema)) => return Some((TagSupport::None, schema.evidence())),
+        // A cached schema doesn't distinguish blocks from a list argument.
+        Some((TagSupport::Blocks, _)) | None => {}
+        Some(_) => return None,
+    }
+    let (rules, table) = (
+        ProviderRules::for_type(resource_type),
+        bundled_table(source)?,
+    );
+    let oldest = ProviderVersion([rules.tags.as_ref()?.oldest_major, 0, 0]);
+    let versions = oldest..=ProviderVersion::parse(&table.version)?;
+    let support = table.resources.get(resource_type)?.tags;
+    may_use_provider_version(stack, stack.toolchain(), rules, versions)
+        .then(|| (support, EvidenceRef::Bundled(table).evidence()))
+}
+
 /// Whether a resource type takes a map of tags that ends up in the state. Returns `None` if the
 /// type is unknown.
 pub fn takes_tags(stack: &StackContext, resource_type: &str, source: &str) -> Option<bool> {
@@ -126,6 +166,13 @@ pub fn gets_identity(stack: &StackContext, resource_type: &str, source: &str) ->
             .and_then(|entry| entry.has_id_attribute(names[0]))
             .unwrap_or_else(|| known.has_id_form()),
     }
+}
+
+/// Whether a resource type has the attribute from which its identity rule reads the ID. Returns
+/// `None` if the bundled table doesn't say.
+pub(crate) fn has_id_attribute(resource_type: &str) -> Option<bool> {
+    let id = IdSource::for_type(resource_type, Mode::Managed);
+    find_entry(resource_type)?.has_id_attribute(id.attributes().first()?)
 }
 
 /// Whether a data source type is known to record the tags of the object it reads.

@@ -82,8 +82,10 @@ pub struct NewName {
     pub configuration: Option<u64>,
     /// The `scopes` entry that would supply the scope, if the name depends on an unknown one.
     pub missing_scope: Option<ScopeKey>,
-    /// Whether every part of the name is known, except possibly the scope.
+    /// Whether every part of the name is known, except possibly the scope and an unset location.
     pub lacks_only_scope: bool,
+    /// Whether the name contains a region or zone that the configuration leaves to the environment.
+    pub has_unset_location: bool,
     /// Whether a second resource with this name in the same stack is certainly a mistake.
     pub is_exclusive: bool,
     /// The address and block of an already applied resource with the same name in the same stack.

@@ -24,7 +24,7 @@ use std::sync::Arc;
 use gantrycd_identity::overlap::{
     KeyInput, KeyValues, OverlapEffect, OverlapRole, OverlapRule, OverlapType,
 };
-use gantrycd_identity::placeholder::{UNKNOWN_PART, placeholder};
+use gantrycd_identity::placeholder::{UNKNOWN_PART, UNSET_LOCATION, placeholder};
 use gantrycd_identity::{Address, IdentityRegistry, Mode, PlacementPart, ResourceType, StateRow};
 use gantrycd_inputs::project::ResourceId;
 use gantrycd_language::eval::{Type, Value};
@@ -145,6 +145,7 @@ impl StackConfiguration<'_> {
 #[derive(Clone, Copy, Default)]
 struct UnknownParts {
     scope: bool,
+    unset_location: bool,
     other_placement: bool,
     argument: bool,
 }
@@ -227,10 +228,11 @@ impl<'a, 'c> NameReader<'a, 'c> {
             address: self.address.clone(),
             name,
             arguments: Box::default(),
-            configuration: (unknown.scope || unknown.other_placement)
+            configuration: (unknown.scope || unknown.unset_location || unknown.other_placement)
                 .then(|| self.hash_configuration()),
             missing_scope: missing_scope.cloned(),
             lacks_only_scope: !unknown.other_placement && !unknown.argument,
+            has_unset_location: unknown.unset_location,
             is_exclusive,
             owner: None,
         }
@@ -304,6 +306,10 @@ impl<'a, 'c> NameReader<'a, 'c> {
                 self.mark(|unknown| (unknown.scope, unknown.other_placement) = (true, true))
             }
             PlacementPart::Account => self.mark(|unknown| unknown.scope = true),
+            PlacementPart::Region | PlacementPart::Zone if !self.provider.may_set_location => {
+                self.mark(|unknown| unknown.unset_location = true);
+                return Some(UNSET_LOCATION.into());
+            }
             _ => self.mark(|unknown| unknown.other_placement = true),
         }
         Some(UNKNOWN_PART.into())

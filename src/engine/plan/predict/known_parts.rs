@@ -1,48 +1,53 @@
 //! Collects what the configuration reveals about an object whose identity is unknown, and what is
 //! missing, so that a hover still has something useful to show.
 //!
-//! For a new queue with `name = "jobs-${var.env}"`, we can tell the user that its name starts with
-//! `jobs-` and that its ARN depends on the unknown `var.env`.
+//! For a new queue with `name = "jobs-${var.env}"`, we can tell the user that its ARN is
+//! `arn:aws:sqs:<region>:<account>:jobs-<var.env>`, and that the variable is what's missing first.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use gantrycd_identity::naming::NAME_IN_METADATA;
-use gantrycd_identity::placeholder::placeholder;
+use gantrycd_identity::placeholder::{UNKNOWN_PART, has_placeholder};
+use gantrycd_identity::shown_id::{ShownId, lacks_id};
 use gantrycd_identity::{
-    Address, IdSource, IdentityRegistry, Mode, NoIdentity, PlacementPart, ProviderRules,
-    ResourceType,
+    Address, IdentityRegistry, NoIdentity, PlacementPart, ProviderRules, ResourceType,
 };
 use gantrycd_inputs::project::ResourceId;
-use gantrycd_language::eval::TextPattern;
 
-use super::object_names::name_argument;
 use super::written_names::list_key_arguments;
-use super::{Planner, is_plain_name, with_planner};
+use super::{Planner, with_planner};
 use crate::evaluation::{
     BlockInstance, BlockInstances, Evaluation, Instance, InstanceId, PlannedObject, Repetition,
-    gets_identity,
+    has_id_attribute, spell_argument,
 };
-use crate::model::Stack;
+use crate::model::StackContext;
 
 /// The maximum number of instances to evaluate per block.
 const MAX_INSTANCES: usize = 16;
 
 /// What is known about a resource whose identity can't be predicted.
 pub struct KnownParts {
-    /// The distinct names of the block's instances, omitting those that are entirely unknown.
-    pub names: Vec<TextPattern>,
-    /// Whether a name depends on a variable default, which the user can override.
+    pub id: KnownId,
+    /// Whether the ID depends on a variable default, which the user can override.
     pub uses_default: bool,
-    pub region: Option<Arc<str>>,
     pub missing: MissingPart,
+}
+
+/// What a block's type and text say about its ID.
+#[derive(PartialEq)]
+pub enum KnownId {
+    /// The distinct IDs of the block's instances. Never empty.
+    Forms(Vec<ShownId>),
+    /// The resource has an ID, but we don't know its form.
+    WithoutForm,
+    /// Only the state can show whether the resource has an ID.
+    Possible,
+    /// Resources of this type have no ID of their own.
+    Absent,
 }
 
 /// The reason why a resource's identity can't be predicted.
 pub enum MissingPart {
-    /// Resources of this type have no identity.
-    Identity,
     /// The ID can't be derived from the arguments, so it is only known after an apply.
     RecordedId,
     /// A gantrycd tag opts the resource out, or is invalid.
@@ -61,22 +66,16 @@ pub enum MissingPart {
     Deployment,
     /// The ID depends on a variable default that a pipeline may override.
     ConfirmedDefault,
-    /// The ID depends on the listed unknown variables or arguments. If the list is empty, the name
-    /// is unset or sensitive.
-    Arguments(Vec<String>),
-    /// Part of the placement is unknown.
-    Placement {
-        /// The nouns to use in messages, such as `account`.
-        nouns: Vec<&'static str>,
-        /// The ID with each unknown part written like `<account>`. It is only meant for display.
-        incomplete_id: Option<String>,
-    },
+    /// The ID depends on unknown arguments.
+    Arguments { has_root_variable: bool },
+    /// Part of the placement, such as the region, is unknown.
+    Placement { is_only_scope: bool },
 }
 
 /// Describes the instance `only`, or the block as a whole if that is `None`. Returns `None` if the
 /// stack has no configuration.
 pub fn find_known_parts(
-    stack: &Stack,
+    stack: &StackContext,
     registry: &IdentityRegistry,
     id: ResourceId,
     only: Option<&Address>,
@@ -85,21 +84,21 @@ pub fn find_known_parts(
         let evaluations = planner.evaluations;
         let evaluation = evaluations.with_defaults;
         let instances = list_instances(evaluation, stack, id, only);
-        let names = list_names(evaluation, stack, id, only);
-        let (region, missing_in_id) = find_placement(evaluation, stack, &instances[0])
-            .unwrap_or((None, Some(MissingPart::Provider)));
-        let mut missing = planner.find_missing_part(id, &instances[0], missing_in_id);
-        if let MissingPart::Arguments(values) = &mut missing {
-            *values = list_unknown_values(evaluation, stack, id, only);
-        }
-        if let MissingPart::Placement { incomplete_id, .. } = &mut missing {
-            incomplete_id.take_if(|_| has_hidden_argument(evaluation, stack, id, only));
-        }
+        let missing_in_id = find_missing_in_id(evaluation, stack, id, only);
+        let config = planner.reader.instance_config(id, &instances[0], None);
+        let id_tag = &config.own_tags.identity;
+        let (id_form, uses_default) = if id_tag.key.is_none() || id_tag.is_absent() {
+            let found = find_id(evaluation, stack, id, only);
+            let uses_default = found != find_id(evaluations.without_defaults, stack, id, only);
+            (found, uses_default)
+        } else {
+            // The tag replaces the provider's ID.
+            (KnownId::WithoutForm, false)
+        };
         KnownParts {
-            uses_default: names != list_names(evaluations.without_defaults, stack, id, only),
-            names,
-            region,
-            missing,
+            id: id_form,
+            uses_default,
+            missing: planner.find_missing_part(id, &instances[0], missing_in_id),
         }
     })
 }
@@ -142,7 +141,7 @@ impl Planner<'_> {
 /// known, a single generic instance is returned, so the result is never empty.
 fn list_instances<'a>(
     evaluation: &Evaluation<'a>,
-    stack: &'a Stack,
+    stack: &'a StackContext,
     id: ResourceId,
     only: Option<&Address>,
 ) -> Vec<BlockInstance<'a>> {
@@ -179,171 +178,94 @@ fn list_instances<'a>(
     instances
 }
 
-/// Lists the unknown root variables that a resource's ID depends on or, if there are none, its
-/// unknown arguments.
-fn list_unknown_values<'a>(
+fn find_id<'a>(
     evaluation: &Evaluation<'a>,
-    stack: &'a Stack,
+    stack: &'a StackContext,
     id: ResourceId,
     only: Option<&Address>,
-) -> Vec<String> {
-    // Use a fresh evaluation, so that it has only read the variables behind these arguments.
+) -> KnownId {
+    let Some((mode, resource_type, _)) = stack.resource(id).base().resource() else {
+        return KnownId::Absent;
+    };
+    let has_id = has_id_attribute(resource_type);
+    if lacks_id(resource_type) || has_id == Some(false) {
+        return KnownId::Absent;
+    }
     let evaluation = &evaluation.for_inspection();
-    let instance = &list_instances(evaluation, stack, id, only)[0];
-    let mut seen = BTreeSet::new();
-    let arguments = list_key_arguments(instance.block)
-        .into_iter()
-        .filter(|name| seen.insert(*name) && !evaluation.argument_at(instance, name).is_known())
-        .map(String::from)
-        .collect();
-    let variables: Vec<_> = evaluation
-        .tree
-        .root_module()
-        .variables
-        .names()
-        .filter(|name| {
-            evaluation.has_read_variable(name)
-                && evaluation
-                    .variable_value(InstanceId::ROOT, name)
-                    .is_some_and(|it| !it.is_known())
-        })
-        .map(|name| format!("var.{name}"))
-        .collect();
-    if variables.is_empty() {
-        arguments
-    } else {
-        variables
+    let mut forms = Vec::new();
+    for instance in &list_instances(evaluation, stack, id, only) {
+        let provider = evaluation.placed_provider(instance);
+        let placement = |part| {
+            let known = evaluation.placement(provider.as_ref()?, part)?;
+            (!has_placeholder(&known)).then(|| known.to_string())
+        };
+        let arguments = |path: &str| spell_argument(evaluation, instance, path);
+        let form = ShownId::new((mode, resource_type), &arguments, &placement);
+        forms.extend(form.filter(|it| !forms.contains(it)));
+    }
+    match has_id {
+        _ if !forms.is_empty() => KnownId::Forms(forms),
+        None if !ResourceType::find(resource_type).has_id_form() => KnownId::Possible,
+        _ => KnownId::WithoutForm,
     }
 }
 
-/// Whether the ID contains a value that a hover hides, because it may be a secret.
-fn has_hidden_argument<'a>(
+/// Finds what keeps us from predicting the ID that the provider gives a resource, if anything.
+fn find_missing_in_id<'a>(
     evaluation: &Evaluation<'a>,
-    stack: &'a Stack,
+    stack: &'a StackContext,
+    id: ResourceId,
+    only: Option<&Address>,
+) -> Option<MissingPart> {
+    let instance = &list_instances(evaluation, stack, id, only)[0];
+    let resource_type = instance.block.base().block().label()?;
+    if !ResourceType::find(resource_type).has_predictable_id() {
+        return Some(MissingPart::RecordedId);
+    }
+    let Some(provider) = evaluation.placed_provider(instance) else {
+        return Some(MissingPart::Provider);
+    };
+    let object = evaluation.object(instance.clone());
+    let unknown = RefCell::new(Vec::new());
+    let placement = |part| {
+        object.placement(part).or_else(|| {
+            // The provider tables have fallbacks for these.
+            if matches!(part, PlacementPart::Partition | PlacementPart::Declared) {
+                return None;
+            }
+            unknown.borrow_mut().push(part);
+            Some(Arc::from(UNKNOWN_PART))
+        })
+    };
+    let behavior = ProviderRules::for_type(resource_type).behavior;
+    match behavior.predict_id(resource_type, &|name| object.argument(name), &placement) {
+        _ if provider.may_be_emulated => Some(MissingPart::Endpoint),
+        None => Some(MissingPart::Arguments {
+            has_root_variable: needs_root_variable(evaluation, stack, id, only),
+        }),
+        Some(_) if object.predict_id().is_some() => None,
+        Some(_) => Some(MissingPart::Placement {
+            is_only_scope: (unknown.borrow().iter()).all(|it| *it == PlacementPart::Account),
+        }),
+    }
+}
+
+/// Whether the arguments in a resource's ID depend on a root variable whose value is unknown.
+fn needs_root_variable<'a>(
+    evaluation: &Evaluation<'a>,
+    stack: &'a StackContext,
     id: ResourceId,
     only: Option<&Address>,
 ) -> bool {
+    // Use a fresh evaluation, so that it has only read the variables behind these arguments.
     let evaluation = &evaluation.for_inspection();
     let instance = &list_instances(evaluation, stack, id, only)[0];
-    let resource_type = instance.block.base().block().label().unwrap_or_default();
-    let mut arguments = ResourceType::find(resource_type).used_arguments();
-    arguments.any(|name| {
-        let pattern = evaluation.argument_pattern(instance, name);
-        pattern.is_some_and(|it| it.to_glob().contains('*'))
+    for name in list_key_arguments(instance.block) {
+        evaluation.argument_at(instance, name);
+    }
+    let mut variables = evaluation.tree.root_module().variables.names();
+    variables.any(|name| {
+        evaluation.has_read_variable(name)
+            && (evaluation.variable_value(InstanceId::ROOT, name)).is_some_and(|it| !it.is_known())
     })
-}
-
-fn list_names<'a>(
-    evaluation: &Evaluation<'a>,
-    stack: &'a Stack,
-    id: ResourceId,
-    only: Option<&Address>,
-) -> Vec<TextPattern> {
-    let evaluation = &evaluation.for_inspection();
-    let mut names = Vec::new();
-    for instance in &list_instances(evaluation, stack, id, only) {
-        if let Some(name) = find_name(evaluation, instance)
-            && name.has_text()
-            && !names.contains(&name)
-        {
-            names.push(name);
-        }
-    }
-    names
-}
-
-fn find_name(evaluation: &Evaluation, instance: &BlockInstance) -> Option<TextPattern> {
-    if let Some((argument, _)) = name_argument(evaluation, instance) {
-        if !is_plain_name(instance.block.base().block().label()?, &argument) {
-            return None;
-        }
-        return evaluation.argument_pattern(instance, &argument);
-    }
-    let name = evaluation.argument_at(instance, NAME_IN_METADATA);
-    Some(TextPattern::from(&*name.to_visible_text()?))
-}
-
-/// Returns the region in a resource's ID and the part of the ID that is missing, if any. Returns
-/// `None` if the provider configuration is unknown.
-fn find_placement(
-    evaluation: &Evaluation,
-    stack: &Stack,
-    instance: &BlockInstance,
-) -> Option<(Option<Arc<str>>, Option<MissingPart>)> {
-    let resource_type = instance.block.base().block().label()?;
-    let provider = evaluation.placed_provider(instance);
-    let source = match &provider {
-        Some(provider) => provider.source.clone(),
-        None => ProviderRules::for_type(resource_type).public_source()?,
-    };
-    if matches!(
-        IdSource::for_type(resource_type, Mode::Managed),
-        IdSource::Attributes(_)
-    ) && !gets_identity(stack, resource_type, &source)
-    {
-        return Some((None, Some(MissingPart::Identity)));
-    }
-    if !ResourceType::find(resource_type).has_predictable_id() {
-        return Some((None, Some(MissingPart::RecordedId)));
-    }
-    let provider = provider?;
-    let behavior = provider.rules.behavior;
-    let find = |part| match behavior
-        .placement_argument(part)
-        .map(|it| evaluation.argument(instance, it))
-    {
-        Some(own) if !own.is_null() => own.to_visible_text(),
-        _ => evaluation.placement(&provider, part),
-    };
-    let name_part = |part| match part {
-        PlacementPart::Account => Some(behavior.scope_noun()),
-        PlacementPart::Region => Some("region"),
-        PlacementPart::Zone => Some("zone"),
-        PlacementPart::Other(name) => Some(name),
-        // The provider tables have fallbacks for these.
-        PlacementPart::Partition | PlacementPart::Declared => None,
-    };
-    let needed = RefCell::new(Vec::new());
-    let id = behavior.predict_id(
-        resource_type,
-        &|name| evaluation.argument(instance, name),
-        &|part| {
-            needed.borrow_mut().push(part);
-            find(part).or_else(|| Some(placeholder(name_part(part)?).into()))
-        },
-    );
-    let needed = needed.into_inner();
-    let parts = [
-        PlacementPart::Account,
-        PlacementPart::Region,
-        PlacementPart::Zone,
-    ];
-    let unknown = parts
-        .into_iter()
-        .filter(|it| needed.contains(it) && find(*it).is_none());
-    let nouns: Vec<_> = unknown.filter_map(name_part).collect();
-    let region = if needed.contains(&PlacementPart::Region) {
-        find(PlacementPart::Region)
-    } else {
-        None
-    };
-    let missing = match id {
-        _ if provider.may_be_emulated => Some(MissingPart::Endpoint),
-        None => Some(MissingPart::Arguments(Vec::new())),
-        _ if nouns.is_empty() || evaluation.object(instance.clone()).predict_id().is_some() => None,
-        Some(id) => {
-            let show =
-                |id: String, noun: &&str| id.replace(&placeholder(noun), &format!("<{noun}>"));
-            let incomplete_id = IdSource::for_type(resource_type, Mode::Managed)
-                .attributes()
-                .iter()
-                .find_map(|name| id.text(name))
-                .map(|id| nouns.iter().fold(id.to_string(), show));
-            Some(MissingPart::Placement {
-                nouns,
-                incomplete_id,
-            })
-        }
-    };
-    Some((region, missing))
 }

@@ -4,6 +4,8 @@
 //! The version comes from `.terraform.lock.hcl` if it's locked there. Otherwise, it's estimated
 //! from the `required_providers` constraints of all modules in the stack.
 
+use std::ops::RangeInclusive;
+
 use gantrycd_identity::ProviderRules;
 use gantrycd_identity::replacement::ProviderVersion;
 
@@ -18,19 +20,39 @@ pub fn find_provider_version(
     rules: &ProviderRules,
     known: ProviderVersion,
 ) -> ProviderVersion {
-    let locked = toolchain
-        .providers
-        .iter()
-        .filter(|it| rules.has_source(&it.provider));
-    if let Some(version) = locked
+    find_locked_version(toolchain, rules)
+        .unwrap_or_else(|| choose_version(list_constraints(stack, rules), known))
+}
+
+/// Whether the provider's locked version is one of `versions` or, if it isn't locked, whether the
+/// modules allow one of them.
+pub fn may_use_provider_version(
+    stack: &StackInput,
+    toolchain: &Toolchain,
+    rules: &ProviderRules,
+    versions: RangeInclusive<ProviderVersion>,
+) -> bool {
+    let [lowest, highest] = match find_locked_version(toolchain, rules) {
+        Some(locked) => [locked; 2],
+        None => intersect(list_constraints(stack, rules)),
+    };
+    lowest <= *versions.end() && *versions.start() <= highest
+}
+
+fn find_locked_version(toolchain: &Toolchain, rules: &ProviderRules) -> Option<ProviderVersion> {
+    let locked = toolchain.providers.iter();
+    let locked = locked.filter(|it| rules.has_source(&it.provider));
+    locked
         .filter_map(|it| ProviderVersion::parse(&it.version))
         .max()
-    {
-        return version;
-    }
+}
+
+fn list_constraints<'a>(
+    stack: &'a StackInput,
+    rules: &'a ProviderRules,
+) -> impl Iterator<Item = &'a str> {
     let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
-    let constraints = nodes.filter_map(|node| node.module.provider_version(rules.name));
-    choose_version(constraints, known)
+    nodes.filter_map(|node| node.module.provider_version(rules.name))
 }
 
 /// Chooses the newest provider version that the constraints allow. A major version after `known`
@@ -39,14 +61,17 @@ pub fn choose_version<'a>(
     constraints: impl Iterator<Item = &'a str>,
     known: ProviderVersion,
 ) -> ProviderVersion {
-    let mut lowest = LOWEST;
-    let mut highest = known.end_of_major();
-    for part in constraints.flat_map(|constraint| constraint.split(',')) {
-        if let Some([lower, upper]) = read_bounds(part.trim()) {
-            (lowest, highest) = (lowest.max(lower), highest.min(upper));
-        }
-    }
-    lowest.max(highest)
+    let [lowest, highest] = intersect(constraints);
+    lowest.max(highest.min(known.end_of_major()))
+}
+
+/// Returns the oldest and newest versions that all of the constraints allow.
+fn intersect<'a>(constraints: impl Iterator<Item = &'a str>) -> [ProviderVersion; 2] {
+    let parts = constraints.flat_map(|constraint| constraint.split(','));
+    let bounds = parts.filter_map(|part| read_bounds(part.trim()));
+    bounds.fold([LOWEST, HIGHEST], |[lowest, highest], [lower, upper]| {
+        [lowest.max(lower), highest.min(upper)]
+    })
 }
 
 const LOWEST: ProviderVersion = ProviderVersion([0; 3]);

@@ -1,9 +1,9 @@
-//! The hover for a resource block. It always has the same shape: the identity or name, at most one
-//! reason with one next step, and then the related stacks.
+//! The hover for a resource block. It always has the same shape: the identity or its form, at most
+//! one reason with one next step, and then the related stacks.
 //!
 //! ```text
 //! Incomplete ID arn:aws:sqs:eu-west-1:<account>:orders
-//! Duplicates may go unnoticed, because the account is unknown. Quick fix: "Fetch state"
+//! Quick fix: "Fetch state"
 //! ```
 //!
 //! A block has several instances if it uses `count` or `for_each`, or if several stacks call its
@@ -18,10 +18,9 @@ use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::OutputSource;
 
-use super::instances::UNKNOWN;
 use super::names::join_paragraphs;
 use super::{HoverPrinter, code, prose, stack_list, stack_phrase};
-use crate::report::Need;
+use crate::report::{Heading, Markup, Need, UNKNOWN};
 
 /// What the hover says about one instance of a block, or about the whole block in one stack.
 pub(super) struct Instance {
@@ -29,10 +28,12 @@ pub(super) struct Instance {
     pub(super) row: Option<RowRef>,
     /// The module calls that lead to the block, if it has no row.
     pub(super) calls: Vec<Box<str>>,
-    /// The identity or name, followed by anything unusual about it, as Markdown.
+    /// The identity or its form, followed by anything unusual about it, as Markdown.
     pub(super) lines: Vec<String>,
-    /// Why the identity is missing, as a plain sentence, and what would supply it.
-    pub(super) reason: Option<(String, Need)>,
+    /// Why the identity is missing, as a plain sentence, unless `lines` make that evident.
+    pub(super) reason: Option<String>,
+    pub(super) need: Need,
+    pub(super) has_identity: bool,
 }
 
 impl HoverPrinter<'_> {
@@ -48,10 +49,14 @@ impl HoverPrinter<'_> {
         rows.sort_by_cached_key(|row| self.snapshot.duplicate_of(*row).is_none());
         let (instances, omitted) = self.list_instances(file, block, &rows);
         let identity = match &instances[..] {
-            _ if self.snapshot.nodes_of_file(file).is_empty() => self.outside_stacks(block),
             [] if block.is_opted_out => {
                 vec![format!("No identity: {}.", NoIdentity::OptedOutByComment)]
             }
+            [] => Vec::from_iter(Heading::describe_outside_stacks(
+                self.snapshot,
+                (file, block),
+                Markup::Markdown,
+            )),
             _ => Vec::from_iter(self.describe_instances(&instances, omitted)),
         };
         let sections = [
@@ -73,7 +78,7 @@ impl HoverPrinter<'_> {
         let first = instances.first()?;
         // Equal identities are a duplicate, so each one is named.
         let is_alike = |it: &Instance| it.lines == first.lines;
-        let has_identities = instances.len() > 1 && first.row.is_some() && first.reason.is_none();
+        let has_identities = instances.len() > 1 && first.has_identity;
         if !has_identities && instances.iter().all(is_alike) {
             return (!first.lines.is_empty()).then(|| first.lines.join("  \n"));
         }
@@ -109,13 +114,7 @@ impl HoverPrinter<'_> {
                 }
                 None => capitalize(&stack),
             };
-            // A name is already introduced by a colon, as in "Queue: `orders`".
-            let separator = if instance.row.is_some() {
-                ": "
-            } else {
-                "  \n  "
-            };
-            format!("- {name}{separator}{}", instance.lines.join("  \n  "))
+            format!("- {name}: {}", instance.lines.join("  \n  "))
         });
         let omitted = (omitted > 0).then(|| format!("- and {omitted} more"));
         Vec::from_iter(items.chain(omitted)).join("\n")
@@ -126,20 +125,17 @@ impl HoverPrinter<'_> {
     fn describe_reason(&self, instances: &[Instance]) -> Vec<String> {
         let mut lines = Vec::new();
         let mut step = None;
-        if let Some((stack, reason @ (text, need))) = instances
-            .iter()
-            .find_map(|it| Some((it.stack, it.reason.as_ref()?)))
-        {
-            let same = instances
-                .iter()
-                .filter(|it| it.reason.as_ref() == Some(reason));
+        let is_explained = |it: &&Instance| it.reason.is_some() || it.need != Need::Nothing;
+        if let Some(first) = instances.iter().find(is_explained) {
+            let same = instances.iter().filter(|it| it.reason == first.reason);
             let mut stacks: Vec<_> = same.map(|it| it.stack.name()).collect();
             stacks.dedup();
-            let mut identified = instances.iter().filter(|it| it.reason.is_none());
-            let is_partial = identified.any(|it| !stacks.contains(&it.stack.name()));
+            let mut others = instances.iter().filter(|it| it.reason.is_none());
+            let is_partial = others.any(|it| !stacks.contains(&it.stack.name()));
             let place = is_partial.then(|| format!("At least in {}: ", stack_list(stacks)));
-            lines.push(format!("{}{}.", place.unwrap_or_default(), prose(text)));
-            step = self.find_step(stack, need);
+            let reason = first.reason.as_deref().map(prose);
+            lines.extend(reason.map(|it| format!("{}{it}.", place.unwrap_or_default())));
+            step = self.find_step(first.stack, &first.need);
         }
         self.add_state_warnings(&mut lines, step);
         lines

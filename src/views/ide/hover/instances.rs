@@ -1,4 +1,4 @@
-//! Describes each instance of a resource block for the hover: its identity or name, anything unusual
+//! Describes each instance of a resource block for the hover: its identity or ID, anything unusual
 //! about it, and what the next apply does to it.
 //!
 //! What is true of nearly every resource, such as where its ID was read from, is left to `explain`.
@@ -18,8 +18,8 @@ use super::identity::Instance;
 use super::relations::has_several_in_one_stack;
 use crate::report::markdown::{code, prose, prose_with_names};
 use crate::report::{
-    EndpointReport, IdentityStatus, Markup, MissingIdentity, Need, ResourceReport,
-    describe_comparison, describe_state_age, is_compared_role,
+    EndpointReport, IdentityStatus, Markup, MissingIdentity, Need, ResourceReport, UNKNOWN,
+    describe_absent_id, describe_state_age, is_compared_role,
 };
 
 /// The maximum number of uses of a module in which a block is evaluated for a hover.
@@ -27,9 +27,6 @@ pub(super) const MAX_CALLERS: usize = 5;
 
 /// The maximum number of uses to search for one that doesn't turn the block off.
 const MAX_SEARCHED_CALLERS: usize = 100;
-
-/// The heading of an instance about whose identity and name we know nothing.
-pub(super) const UNKNOWN: &str = "Identity unknown";
 
 impl HoverPrinter<'_> {
     /// Describes the first of `rows`, and the block as a whole in the stacks that have no row for
@@ -53,7 +50,7 @@ impl HoverPrinter<'_> {
         for node in without_row.by_ref().take(MAX_SEARCHED_CALLERS) {
             let id = self.snapshot.resource_id(*node, file, block);
             match id.map(|id| self.describe_unknown(node.stack, id, None)) {
-                Some(it) if matches!(it.reason, Some((_, Need::Instances))) => {
+                Some(it) if it.need == Need::Instances => {
                     turned_off = Some(it);
                 }
                 described => instances.extend(described),
@@ -70,7 +67,7 @@ impl HoverPrinter<'_> {
             && let Some(problem) = describe_malformed_realm(self.snapshot, file, block.id)
         {
             first.lines = vec!["No identity".to_owned()];
-            first.reason = Some((problem, Need::Impossible));
+            (first.reason, first.need) = (Some(problem), Need::Nothing);
             instances.truncate(1);
         }
         (instances, omitted + unvisited)
@@ -92,7 +89,6 @@ impl HoverPrinter<'_> {
     fn describe_row(&self, at: RowRef) -> Instance {
         let report = ResourceReport::new(self.snapshot, at);
         let record = self.snapshot.stack(at).record(at.row);
-        let mut reason = None;
         let heading = match (report.predicted(), report.recorded, report.planned) {
             (Some(identity), ..) => {
                 format!(
@@ -118,13 +114,8 @@ impl HoverPrinter<'_> {
             _ if record.is_some_and(|it| it.row.provider.is_empty()) => {
                 "No identity: its entry in the state has no `provider` field".to_owned()
             }
-            (_, status, _) => match self.explain_comparison(at, status) {
-                Some(text) => {
-                    reason = Some((text, Need::Impossible));
-                    "No identity".to_owned()
-                }
-                None => capitalize(&status.describe(Markup::Markdown)),
-            },
+            (_, status, _) => (self.explain_comparison(at, status))
+                .unwrap_or_else(|| capitalize(&status.describe(Markup::Markdown))),
         };
         let mut lines = vec![heading];
         if let Some(record) = record {
@@ -149,7 +140,9 @@ impl HoverPrinter<'_> {
             row: Some(at),
             calls: Vec::new(),
             lines,
-            reason,
+            reason: None,
+            need: Need::Nothing,
+            has_identity: report.identity().or(report.predicted()).is_some(),
         }
     }
 
@@ -166,30 +159,23 @@ impl HoverPrinter<'_> {
                 .collect(),
             lines: Vec::new(),
             reason: None,
+            need: Need::Nothing,
+            has_identity: false,
         };
         let Some(missing) = MissingIdentity::find(self.snapshot, (stack, id), address) else {
             return instance;
         };
         let block = planned.resource(id).base().block();
         let resource_type = block.label().unwrap_or_default();
-        let is_worth_explaining = !missing.reason.is_empty()
-            && planned.has_objects(resource_type, &self.snapshot.registry);
-        let fallback = match missing.need {
-            Need::Instances => "No instances",
-            Need::Impossible | Need::Endpoint(_) => "No identity",
-            _ => UNKNOWN,
-        };
-        instance.lines.extend(
-            missing
-                .heading
-                .or(is_worth_explaining.then(|| fallback.to_owned())),
-        );
+        instance
+            .lines
+            .push(missing.heading.describe(Markup::Markdown));
         let endpoint =
             EndpointReport::for_block(self.snapshot, stack, id).filter(|it| it.is_known());
         instance
             .lines
             .extend(endpoint.map(|it| describe_endpoint(&it, resource_type)));
-        instance.reason = is_worth_explaining.then_some((missing.reason, missing.need));
+        (instance.reason, instance.need) = (missing.reason, missing.need);
         instance
     }
 
@@ -215,8 +201,15 @@ impl HoverPrinter<'_> {
             && overlap_uses_of_row(&claims.facts(at.stack).overlap_uses, at.row)
                 .iter()
                 .any(|used| is_compared_role(used.role()));
-        (self.snapshot.address(at).mode == Mode::Managed)
-            .then(|| describe_comparison(is_compared, &reason.to_string()))
+        let address = self.snapshot.address(at);
+        let block = self.snapshot.row(at).resource_id;
+        let block = block.map(|id| self.snapshot.stack(at).resource(id));
+        let text = if is_compared {
+            describe_absent_id(&address.resource_type, block)
+        } else {
+            format!("No identity. Not checked for duplicates, because {reason}")
+        };
+        (address.mode == Mode::Managed).then(|| prose(&text))
     }
 
     /// Formats an identity from the state. It says where a declared ID or a realm comes from.

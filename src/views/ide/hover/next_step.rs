@@ -1,13 +1,11 @@
 //! Chooses the one next step that a resource's hover may suggest.
 
 use gantrycd_base::text::end_sentence;
-use gantrycd_identity::ProviderRules;
-use gantrycd_inputs::config::BlockHeader;
 use gantrycd_inputs::project::StackId;
 
 use super::{HoverPrinter, code, prose};
 use crate::report::Need;
-use crate::setup::{Advisor, GapRemedy, NextStep, environment_advice, is_lone_directory};
+use crate::setup::{Advisor, NextStep, is_lone_directory};
 
 const LONE_DIRECTORY: &str = "Only this directory is being checked. To compare it with other \
                               stacks, open their parent folder in your editor.";
@@ -28,12 +26,10 @@ pub struct StateHints {
 
 impl HoverPrinter<'_> {
     pub(super) fn find_step(&self, stack: StackId, need: &Need) -> Option<String> {
-        const WITH_VALUES: &str = "the state, which has the missing values";
         match need {
-            Need::RecordedId => self.find_state_step(stack, "the state"),
-            Need::State => self.find_state_step(stack, WITH_VALUES),
-            Need::Scope => (self.find_state_step(stack, WITH_VALUES))
-                .or_else(|| Some("Set it with `scopes` in `gantrycd.hcl`.".to_owned())),
+            Need::State => self.find_state_step(stack),
+            Need::Scope(noun) => (self.find_state_step(stack))
+                .or_else(|| Some(format!("Set the {noun} with `scopes` in `gantrycd.hcl`."))),
             Need::Variables => Some(PROVIDE_VARIABLES.to_owned()),
             Need::Endpoint(key) => {
                 let setting = code(format!("scopes = {{ {key} = \"NAME\" }}"));
@@ -41,13 +37,13 @@ impl HoverPrinter<'_> {
             }
             Need::Instances => (self.snapshot.stacks.lazy(stack).has_unverifiable_defaults())
                 .then(|| PROVIDE_OVERRIDES.to_owned()),
-            Need::Nothing | Need::Impossible => None,
+            Need::Nothing => None,
         }
     }
 
     /// Says how to obtain a stack's state. Returns `None` if it has state or shows no sign of being
     /// deployed.
-    fn find_state_step(&self, stack: StackId, state: &str) -> Option<String> {
+    fn find_state_step(&self, stack: StackId) -> Option<String> {
         let stack = self.snapshot.stacks.lazy(stack);
         if stack.state.is_some() || !stack.completeness.is_deployed() {
             return None;
@@ -65,11 +61,11 @@ impl HoverPrinter<'_> {
             // Searching for backend files is too slow for a hover, so just suggest `init`, which
             // reports if it finds none.
             NextStep::Import if has_backend_files => {
-                return Some(format!("Run `gantrycd-ls init` to locate {state}."));
+                return Some("Run `gantrycd-ls init` to locate the state.".to_owned());
             }
             step => step.command(stack),
         };
-        Some(format!("Run {} to get {state}.", code(command)))
+        Some(format!("Run {} to get the state.", code(command)))
     }
 
     fn fetch_step(&self) -> Option<String> {
@@ -87,32 +83,11 @@ impl HoverPrinter<'_> {
         };
         if is_lone_directory(self.snapshot) {
             lines.push(LONE_DIRECTORY.to_owned());
-        } else if let Some((last, step)) = lines.last_mut().zip(step) {
-            *last += &format!(" {step}");
-        }
-    }
-
-    /// Describes a block in a directory that no known stack uses.
-    pub(super) fn outside_stacks(&self, block: &BlockHeader) -> Vec<String> {
-        if !block
-            .label()
-            .is_some_and(|it| ProviderRules::for_type(it).has_identities())
-        {
-            return Vec::new();
-        }
-        let step = match environment_advice(self.snapshot.stacks.iter_lazy().map(|it| &**it)) {
-            Some(GapRemedy::SetEnvironment(entries)) => format!(
-                "If a Terragrunt unit does, add the environment variables that it reads to \
-                 `gantrycd.hcl`: {}",
-                code(format!("environment = {{ {entries} }}"))
-            ),
-            _ => {
-                "If you apply it directly, add a `stack` block for it to `gantrycd.hcl`.".to_owned()
+        } else if let Some(step) = step {
+            match lines.last_mut() {
+                Some(last) => *last += &format!(" {step}"),
+                None => lines.push(step),
             }
-        };
-        vec![
-            "Identity unknown".to_owned(),
-            format!("No known stack uses this directory. {step}"),
-        ]
+        }
     }
 }

@@ -5,10 +5,12 @@
 //! parent object. Each line says whether the relationship begins or ends with the next apply,
 //! except for overlaps, which explain the conflict instead.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use gantrycd_base::text::{MAX_NAMES, capitalize, join_first, join_with};
-use gantrycd_claims::{Confidence, RowRef, Timing, overlaps_with_keys_of};
+use gantrycd_analysis::has_same_login;
+use gantrycd_base::text::{MAX_NAMES, capitalize, join_briefly, join_first, join_with};
+use gantrycd_claims::{Confidence, RowRef, Timing, list_possible_managers, overlaps_with_keys_of};
+use gantrycd_identity::ProviderRules;
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_plan::Action;
@@ -43,10 +45,35 @@ impl HoverPrinter<'_> {
         if has_several_in_one_stack(rows) {
             related.retain(|it| it.relation != RowRelation::Claimant);
         }
-        match rows {
+        let mut lines = match rows {
             [row] if related.is_empty() => self.describe_missing_owner(*row),
             _ => self.describe_related(rows, related),
+        };
+        lines.extend(self.describe_possible_managers(rows));
+        lines
+    }
+
+    /// Names the stacks that have an `unknown-scope` note about one of these instances.
+    fn describe_possible_managers(&self, rows: &[RowRef]) -> Option<String> {
+        let snapshot = self.snapshot;
+        let mut stacks = BTreeSet::new();
+        for row in rows.iter().filter(|it| snapshot.claims.has_stack(it.stack)) {
+            let Some(identity) = snapshot.row(*row).planned_claim() else {
+                continue;
+            };
+            let own = snapshot.stacks.lazy(row.stack);
+            let others = list_possible_managers(&snapshot.claims, row.stack, identity).filter(
+                |(other, key)| has_same_login(snapshot.stacks.lazy(*other), key, own, None),
+            );
+            stacks.extend(others.map(|(other, _)| other));
         }
+        let scope = ProviderRules::for_type(&snapshot.address(*rows.first()?).resource_type)
+            .behavior
+            .scope_noun();
+        let links = stacks.iter().map(|it| self.stack_link((*it).into()));
+        let links = join_briefly(stacks.len(), links);
+        (!stacks.is_empty())
+            .then(|| format!("May also be managed by {links}, whose {scope} is unknown"))
     }
 
     /// Names the other resources that manage one instance's object.

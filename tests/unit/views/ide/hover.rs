@@ -107,7 +107,7 @@ fn hover_explains_why_a_resource_has_no_identity() {
     // The policy's ARN belongs to AWS itself, so no stack can own it.
     let aws_managed = hover_at("resource \"aws_iam_policy");
     assert!(
-        aws_managed.starts_with("No identity  \nNot checked for duplicates, because the ARN "),
+        aws_managed.starts_with("No identity. Not checked for duplicates, because the ARN "),
         "{aws_managed}"
     );
     // Neither queue is in the state, and `new` has an ignore comment.
@@ -117,7 +117,10 @@ fn hover_explains_why_a_resource_has_no_identity() {
     );
     assert_eq!(
         hover_at(r#"resource "aws_sqs_queue" "newer""#),
-        "Identity unknown  \nIts ID is only known after an apply."
+        "Incomplete ID `arn:aws:sqs:<region>:<account>:<name>`"
+    );
+    assert!(
+        hover_at("resource \"oracle").starts_with("No identity: gantrycd has no identity rules")
     );
 }
 
@@ -142,8 +145,7 @@ fn hover_explains_realm_tags_ignore_comments_and_default_tags() {
 }
 
 #[test]
-fn unsupported_providers_and_unrelated_code_have_no_hover() {
-    assert_eq!(hover_at("resource \"oracle"), "");
+fn unrelated_code_has_no_hover() {
     assert_eq!(hover_at("locals {}"), "");
     assert_eq!(hover_at("toset"), "");
 }

@@ -212,6 +212,7 @@ impl<'a> NamedResource<'a> {
                 None => OtherScope::Unknown(other.name.missing_scope.as_ref()?),
             },
             addresses: vec![&self.name.address],
+            has_unset_location: false,
         })
     }
 }

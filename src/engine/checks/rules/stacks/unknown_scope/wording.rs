@@ -92,6 +92,11 @@ impl<'a> ScopeWording<'a> {
         let scope = self.behavior.scope_noun();
         let label = if ResourceType::find(&address.resource_type).has_globally_unique_name() {
             format!("the name must be globally unique, so they conflict in any {scope}")
+        } else if self.collision.has_unset_location {
+            format!(
+                "they conflict if both stacks use the same {scope} and region, which are unknown \
+                 for {stack}"
+            )
         } else {
             format!(
                 "they conflict if both stacks use the same {scope}, which is unknown for {stack}"

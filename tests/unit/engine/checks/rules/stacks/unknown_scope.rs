@@ -128,8 +128,8 @@ fn equal_names_conflict_once_scopes_puts_both_stacks_in_one_account_project_or_s
         assert_eq!(findings(&files, ""), UNKNOWN, "{block}");
         assert_eq!(findings(&files, settings), expected, "{block}");
     }
-    // A scope doesn't include a region, so secrets aren't compared unless the provider sets one.
-    assert_eq!(findings(&pair(&[SECRET]), ""), "");
+    // A scope doesn't include a region, so secrets only get the note unless the provider sets one.
+    assert_eq!(findings(&pair(&[SECRET]), ""), UNKNOWN);
     assert_eq!(findings(&pair(&[SECRET]), settings), "");
 }
 

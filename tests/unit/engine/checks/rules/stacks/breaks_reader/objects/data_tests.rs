@@ -45,8 +45,10 @@ fn findings(
     instance: &str,
     consumer: &str,
 ) -> Vec<(Severity, String, Vec<String>)> {
+    // A module that nothing calls would be taken for another stack.
+    let module = if owner.contains("../m") { MODULE } else { "" };
     let text = formatdoc! {"
-        {MODULE}{consumer}
+        {module}{consumer}
         #- a/main.tf
         {owner}
         #- a/terraform.tfstate
