@@ -15,13 +15,13 @@ use std::sync::Arc;
 
 use gantrycd_analysis::{
     Interrupt, MAX_ACTIVE_STACKS, Snapshot, SnapshotDiff, UNFINISHED_MOVE, find_configured_losses,
-    find_conflicts, is_skipped, known_configured_losses, prepare_users,
+    find_conflicts, is_skipped, known_configured_losses, list_module_files, prepare_users,
 };
 use gantrycd_base::files::file_name;
 use gantrycd_base::text::TextChange;
 use gantrycd_claims::{SharedKey, shared_keys};
 use gantrycd_inputs::config::is_test_file;
-use gantrycd_inputs::project::{StackId, is_editable, is_same_arc};
+use gantrycd_inputs::project::{StackId, is_editable, is_module_file, is_same_arc};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_language::eval::Location;
 use rayon::prelude::*;
@@ -193,7 +193,10 @@ impl CheckRunner {
                 // A file's findings depend on which stacks exist and use it.
                 self.check_all_files(snapshot);
             }
-            self.check_files(snapshot, diff.files.iter().cloned());
+            self.check_files(
+                snapshot,
+                list_files_to_recheck(snapshot, &diff.files).into_iter(),
+            );
             self.check_stacks(snapshot, diff.stacks.iter().copied().collect());
             self.pending_keys.extend(diff.shared.clone());
             self.pending_keys
@@ -557,6 +560,17 @@ fn find_text_edit(
     let after = new.source(path)?.text();
     (diff.stacks.len() <= MAX_STACKS_WHILE_TYPING && diff.stacks.iter().all(keeps_rows))
         .then(|| (path.clone(), TextChange::new(before, after)))
+}
+
+/// Extends the `edited` files with the rest of each module that no stack uses. No stack's check
+/// would notice that one file changes the provider version for the others.
+fn list_files_to_recheck(snapshot: &Snapshot, edited: &BTreeSet<Arc<Path>>) -> BTreeSet<Arc<Path>> {
+    let module_files = edited.iter().filter(|it| is_module_file(it));
+    let mut unused: Vec<_> = module_files.filter_map(|it| it.parent()).collect();
+    unused.dedup();
+    unused.retain(|it| snapshot.nodes_of_directory(it).is_empty());
+    let others = unused.iter().flat_map(|it| list_module_files(snapshot, it));
+    others.map(|it| &it.path).chain(edited).cloned().collect()
 }
 
 /// Whether a file is checked on its own, in addition to being checked through its stacks.

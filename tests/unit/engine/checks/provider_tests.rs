@@ -165,7 +165,7 @@ fn mistakes_in_gantrycd_tags_on_azure_resources_are_reported() {
         }
         resource "azurerm_subnet" "b" {
           tags = { "gantrycd:resource-identity" = "null" }
-                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: doesn't support tags
+          ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: doesn't support tags
         }
         resource "azurerm_resource_group" "c" {
           tags = { "gantrycd:resource-identity-realm" = "Blue.1" }

@@ -1,12 +1,22 @@
-//! A resource has a gantrycd tag or label, but its type doesn't support them.
+//! A resource has tags or labels, but its type doesn't support them.
 //!
-//! gantrycd can't read the tag, so it has no effect. If the type has no `tags` argument at all, the
-//! plan fails too.
+//! If the type has no `tags` argument, the plan fails. This is reported on any block, even in a
+//! module that nothing calls, unless a lock file, a version constraint or a cached schema suggests
+//! that your provider version differs from the built-in table.
+//!
+//! Some types do take tags, but in a form that gantrycd can't read, such as `tag` blocks. A gantrycd
+//! tag has no effect there.
 //!
 //! # Example
 //!
 //! ```hcl
 //! #- main.tf
+//! resource "aws_kms_alias" "main" {
+//!   name = "alias/main"
+//!   tags = { Env = "dev" }
+//!   ^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: doesn't support tags
+//! }
+//!
 //! resource "aws_autoscaling_group" "web" {
 //!   min_size = 1
 //!   max_size = 3
@@ -22,10 +32,14 @@
 //!
 //! # Fixed
 //!
-//! Delete the tag. To opt the resource out, use an ignore comment instead:
+//! Delete the tags. To opt the resource out, use an ignore comment instead:
 //!
 //! ```hcl
 //! #- main.tf
+//! resource "aws_kms_alias" "main" {
+//!   name = "alias/main"
+//! }
+//!
 //! # gantrycd:resource-identity: ignore=true
 //! resource "aws_autoscaling_group" "web" {
 //!   min_size = 1
@@ -33,33 +47,33 @@
 //! }
 //! ```
 
+mod rejected_argument;
+
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::{NoIdentity, TagScheme};
-use gantrycd_inputs::config::BlockRef;
-use gantrycd_inputs::project::{ResourceId, StackId, TagSupport, is_editable};
-use gantrycd_language::eval::Location;
-use gantrycd_language::syntax::ExpressionKind;
-use gantrycd_plan::missing_support;
+use gantrycd_inputs::config::{BlockRef, mentions_gantrycd_tag};
+use gantrycd_inputs::project::{ResourceId, StackId, is_editable};
 use rustc_hash::FxHashMap;
 
 use super::tag_keys;
 use crate::fixes;
 use crate::fixes::tag_reach;
 use crate::fixes::tag_reach::UnreadTags;
-use crate::model::{Check, CheckScope, Edit, Finding, Fix, Severity, StackFindings};
+use crate::model::{Check, CheckScope, Finding, Fix, Severity, StackFindings};
 use crate::rules::comments::unused_ignore;
 
 pub(crate) const CHECK: Check = Check {
     code: "untaggable-type",
     page: include_str!("../../../../../docs/checks/untaggable-type.md"),
     severity: Severity::Warning,
-    scope: CheckScope::Stack(check),
+    scope: CheckScope::StackOrFile(check, rejected_argument::check_file),
     fixes,
 };
 
 fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
     let stack = snapshot.stacks.plan(stack_id);
+    rejected_argument::check_stack(&snapshot.registry, stack, findings);
     // A block can have thousands of instances, so work out only once per block whether they all
     // lack an identity anyway.
     let mut refusals: FxHashMap<ResourceId, Option<NoIdentity>> = FxHashMap::default();
@@ -83,10 +97,20 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
             .chain(misspelled)
             .filter(|(_, location)| is_editable(&location.path))
             .collect();
-        if keys.is_empty() {
+        let id = configured.resource_id;
+        let module = stack.node_module(id.module_node);
+        // A rejected argument has its own finding, whatever keys it contains.
+        if keys.is_empty()
+            || rejected_argument::find_rejection(
+                &snapshot.registry,
+                stack,
+                module,
+                stack.resource(id),
+            )
+            .is_some()
+        {
             continue;
         }
-        let id = configured.resource_id;
         let (Err(UnreadTags::Untaggable(tagging, evidence)), Some((_, resource_type, _))) = (
             tag_reach::check_tags_read(snapshot, stack, configured),
             stack.resource(id).base().resource(),
@@ -100,25 +124,15 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
             });
             unused_ignore::no_identity_reason_for_all(snapshot, rows)
         });
-        let argument = configured.scheme.own;
-        let fails = tagging == TagSupport::None && stack.resource(id).attribute(argument).is_some();
         for (key, location) in keys {
-            let mut finding = CHECK
+            let finding = CHECK
                 .finding(location.clone(), format!("`{key}` has no effect"))
                 .with_label(tag_keys::describe_support(
                     resource_type,
                     tagging,
                     &evidence,
                 ));
-            if fails {
-                finding = finding
-                    .with_note(format!(
-                        "the plan fails, because `{argument}` is an unsupported argument"
-                    ))
-                    .with_help(format!("delete `{argument}`"));
-            }
             let mut finding = match refusal {
-                None if fails => finding,
                 None => finding
                     .with_note("the resource is checked for duplicates as if this tag weren't set")
                     .with_help(tag_keys::advise_ignore_comment()),
@@ -140,25 +154,29 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
     let related = finding.text.related.iter().map(|related| &related.location);
     let locations = [&finding.location].into_iter().chain(related);
-    let fixes = locations.filter_map(|it| block_fixes(snapshot, &snapshot.block_at(it)?));
+    let is_at_key = !rejected_argument::is_at_argument(snapshot, &finding.location);
+    let fixes =
+        locations.filter_map(|it| block_fixes(snapshot, &snapshot.block_at(it)?, is_at_key));
     fixes.flatten().collect()
 }
 
 /// Builds the fixes for a resource block: deleting the tags argument if Terraform would reject it,
-/// and adding an ignore comment unless none of the block's instances has an identity anyway.
-fn block_fixes(snapshot: &Snapshot, block: &BlockRef) -> Option<Vec<Fix>> {
+/// and replacing a gantrycd tag with an ignore comment unless none of the block's instances has an
+/// identity anyway.
+fn block_fixes(snapshot: &Snapshot, block: &BlockRef, is_at_key: bool) -> Option<Vec<Fix>> {
     let (_, resource_type, name) = block.resource()?;
     let rows = snapshot.rows_of(&block.file, block.id());
-    let mut ignore = match unused_ignore::no_identity_reason_for_all(snapshot, rows) {
-        Some(_) => None,
-        None => fixes::ignore_comment_fix(snapshot, block),
-    };
-    let argument = TagScheme::for_type(resource_type).own;
-    if block.body().attribute(argument).is_none() || !lacks_tags(snapshot, block, resource_type) {
+    let text = block.file.source().slice(block.block().span);
+    let needs_comment = (is_at_key || mentions_gantrycd_tag(text))
+        && unused_ignore::no_identity_reason_for_all(snapshot, rows).is_none();
+    let mut ignore = needs_comment
+        .then(|| fixes::ignore_comment_fix(snapshot, block))
+        .flatten();
+    if is_at_key {
         return Some(ignore.into_iter().collect());
     }
-    let mut deletions = vec![delete_argument(block, argument)?];
-    deletions.extend(remove_from_ignore_changes(block, argument));
+    let argument = TagScheme::for_type(resource_type).own;
+    let deletions = rejected_argument::delete_tags(snapshot, block)?;
     if let Some(ignore) = &mut ignore {
         ignore.title += &format!(", and delete its {argument}");
         ignore.edits.extend(deletions.clone());
@@ -168,56 +186,4 @@ fn block_fixes(snapshot: &Snapshot, block: &BlockRef) -> Option<Vec<Fix>> {
         deletions,
     );
     Some([delete].into_iter().chain(ignore).collect())
-}
-
-/// Whether a block's resource type lacks tags in every stack that uses the block. The stacks can
-/// differ because they may use different provider versions.
-fn lacks_tags(snapshot: &Snapshot, block: &BlockRef, resource_type: &str) -> bool {
-    let mut supports = snapshot.nodes_of_linked_file(&block.file).map(|at| {
-        let module = &snapshot.module_node(*at).module;
-        let (mode, _, name) = block.resource()?;
-        let provider = module.provider_of(module.resource(mode, resource_type, name)?)?;
-        missing_support(
-            snapshot.stacks.plan(at.stack),
-            resource_type,
-            &module.provider_source(&provider.name)?,
-        )
-    });
-    supports.all(|support| matches!(support, Some((TagSupport::None, _))))
-}
-
-/// Removes the argument `name` from a block's `ignore_changes`, where Terraform would also reject
-/// it.
-fn remove_from_ignore_changes(block: &BlockRef, name: &str) -> Option<Edit> {
-    let source = block.file.source();
-    let body = block.body();
-    let list = body
-        .blocks("lifecycle")
-        .next()?
-        .body
-        .attribute("ignore_changes")?;
-    let ExpressionKind::Tuple(entries) = &list.kind else {
-        return None;
-    };
-    let mut kept: Vec<_> = entries
-        .iter()
-        .map(|entry| source.slice(entry.span))
-        .collect();
-    kept.retain(|entry| entry.split(['.', '[']).next() != Some(name));
-    (kept.len() < entries.len()).then(|| {
-        Edit::new(
-            Location::new(&block.file.path, list.span),
-            format!("[{}]", kept.join(", ")),
-        )
-    })
-}
-
-/// Deletes an argument along with the whitespace before it. Returns `None` for JSON files.
-fn delete_argument(block: &BlockRef, name: &str) -> Option<Edit> {
-    let source = block.file.syntax()?.source();
-    let body = block.body();
-    let argument = body.attributes.iter().find(|it| it.name.text == name)?;
-    let start = source.slice(0..argument.name.span.start).trim_end().len() as u32;
-    let location = Location::new(&block.file.path, (start..argument.value.span.end).into());
-    Some(Edit::new(location, ""))
 }

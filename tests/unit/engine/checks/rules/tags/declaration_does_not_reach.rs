@@ -351,8 +351,8 @@ fn untaggable_resource_in_a_shared_module_is_reported_once_for_the_first_stack()
     check(&[&stack("a"), &stack("b"), module].concat());
 }
 
-/// The alias in stack `a` takes its realm from a shared module. While a queue in stack `b` uses
-/// those tags too, the realm merely fails to reach the alias. Otherwise, it has no effect anywhere,
+/// The group in stack `a` takes its realm from a shared module. While a queue in stack `b` uses
+/// those tags too, the realm merely fails to reach the group. Otherwise, it has no effect anywhere,
 /// and is reported as `untaggable-type`.
 #[test]
 fn finding_becomes_untaggable_type_when_the_last_taggable_resource_stops_using_the_realm() {
@@ -363,9 +363,9 @@ fn finding_becomes_untaggable_type_when_the_last_taggable_resource_stops_using_t
         }
         #- a/main.tf
         module "tags" { source = "../tags" }
-        resource "aws_kms_alias" "a" { tags = module.tags.all }
+        resource "aws_inspector_resource_group" "a" { tags = module.tags.all }
         #- a/terraform.tfstate
-        aws_kms_alias.a arn=arn:aws:kms:eu-west-1:111122223333:alias/a untaggable
+        aws_inspector_resource_group.a arn=arn:aws:inspector:eu-west-1:111122223333:resourcegroup/0-a untaggable
         #- b/main.tf
         module "tags" { source = "../tags" }
     "#});
@@ -387,12 +387,12 @@ fn finding_becomes_untaggable_type_when_the_last_taggable_resource_stops_using_t
             Vec::from_iter(runner.by_file().all().map(|it| it.code)),
             [code]
         );
-        // The hover for the alias, which is the only resource in `a`, agrees with the finding.
-        let alias = RowRef {
+        // The hover for the group, which is the only resource in `a`, agrees with the finding.
+        let group = RowRef {
             stack: a,
             row: 0.into(),
         };
-        let in_hover = gantrycd_checks::unreached_tag(&snapshot, alias);
+        let in_hover = gantrycd_checks::unreached_tag(&snapshot, group);
         assert_eq!(in_hover.is_some(), code == "declaration-does-not-reach");
     }
 }

@@ -1,5 +1,5 @@
-//! Tests for `untaggable-type`, which reports a gantrycd tag on a resource whose type, such as
-//! `aws_kms_alias`, doesn't support tags. The identity tag `"null"` is meant to opt a resource out
+//! Tests for `untaggable-type`, which reports tags on a resource whose type, such as
+//! `aws_kms_alias`, doesn't support them. The identity tag `"null"` is meant to opt a resource out
 //! of duplicate detection, which an ignore comment can do instead.
 //!
 //! `check` asserts that a fixture has exactly the findings marked with
@@ -19,12 +19,8 @@ fn tag_on_an_untaggable_type_is_reported() {
     check(indoc! {r#"
         #- main.tf
         resource "aws_kms_alias" "a" {
-          tags = {
-            "gantrycd:resource-identity"       = "null"
-            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: `gantrycd:resource-identity` has no effect: `aws_kms_alias` doesn't support tags. Note: the plan fails, because `tags` is an unsupported argument. Help: delete `tags`.
-            "gantrycd:resource-identity-realm" = var.realm
-            ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: `gantrycd:resource-identity-realm` has no effect
-          }
+          tags = { "gantrycd:resource-identity" = "null" }
+          ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: `tags` is an unsupported argument
         }
         resource "aws_autoscaling_group" "g" {
           tag {
@@ -146,11 +142,11 @@ fn tag_is_not_reported_if_the_type_may_support_tags_or_the_tag_is_never_read() {
           tags = { "gantrycd:resource-identity" = "null" }
         }
         # gantrycd:resource-identity: ignore=true
-        resource "aws_kms_alias" "ignored" {
+        resource "aws_inspector_resource_group" "ignored" {
           tags = { "gantrycd:resource-identity" = "null" }
         }
         # These two only mention the tag's key in a value.
-        resource "aws_kms_alias" "other_tags" {
+        resource "aws_inspector_resource_group" "other_tags" {
           tags = { Name = "gantrycd:resource-identity" }
         }
         resource "aws_kms_alias" "prose" {
@@ -201,24 +197,27 @@ fn ignore_comment_is_not_offered_for_a_resource_without_an_identity() {
         actions(&format!("#- main.tf\n{block}{state}")),
         ["Delete the tags of aws_lakeformation_resource.v"]
     );
-    // Removes the cursor, and adds a mark below the tag to check the finding's message.
-    let block = block.replace("$0", "").replace(
-        "null\" }",
-        "null\" }\n           ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: this resource has no \
-         identity anyway:",
-    );
-    check(&format!("#- main.tf\n{block}{state}"));
-    // The message omits "no identity anyway" if any instance has one. Here, only `a[1]` has an ARN.
+    // A type that accepts the argument keeps it, so the finding has to say why there is no fix.
     check(indoc! {r#"
         #- main.tf
-        resource "aws_kms_alias" "a" {
-          count = 2
-          tags  = { "gantrycd:resource-identity" = "null" }
-                    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: unsupported argument. Note: this affects 2 resources in 1 stack. Help: delete `tags`.
+        resource "aws_inspector_resource_group" "g" {
+          tags = { "gantrycd:resource-identity" = "null" }
+                   ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: this resource has no identity anyway:
         }
         #- terraform.tfstate
-        aws_kms_alias.a[0] untaggable
-        aws_kms_alias.a[1] arn=arn:aws:kms:eu-west-1:111122223333:alias/a untaggable
+        aws_inspector_resource_group.g untaggable
+    "#});
+    // The message omits "no identity anyway" if any instance has one. Here, only `g[1]` has an ARN.
+    check(indoc! {r#"
+        #- main.tf
+        resource "aws_inspector_resource_group" "g" {
+          count = 2
+          tags  = { "gantrycd:resource-identity" = "null" }
+                    ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: as if this tag weren't set
+        }
+        #- terraform.tfstate
+        aws_inspector_resource_group.g[0] untaggable
+        aws_inspector_resource_group.g[1] arn=arn:aws:inspector:eu-west-1:111122223333:resourcegroup/0-a untaggable
     "#});
 }
 
@@ -227,7 +226,7 @@ fn tag_is_reported_in_json_configuration() {
     check(indoc! {r#"
         #- main.tf.json
         {"resource": {"aws_kms_alias": {"é": {"tags": {"gantrycd:resource-identity": "null"}}}}}
-                                                       ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type
+                                               ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type
     "#});
 }
 
@@ -241,7 +240,7 @@ fn tag_in_a_shared_map_is_reported_only_if_no_taggable_resource_uses_it() {
               tags = {{ "gantrycd:resource-identity" = "null" }}
                        {finding}
             }}
-            resource "aws_kms_alias" "a" {{
+            resource "aws_inspector_resource_group" "a" {{
               tags = local.tags
             }}
             output "tags" {{
@@ -252,7 +251,7 @@ fn tag_in_a_shared_map_is_reported_only_if_no_taggable_resource_uses_it() {
     let finding =
         "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ untaggable-type: this affects 2 resources in 2 stacks.";
     check(&module(finding, ""));
-    // Once a queue or a provider uses the map too, the tag is useful. The alias is then reported
+    // Once a queue or a provider uses the map too, the tag is useful. The group is then reported
     // for not receiving it.
     for other_use in [
         indoc! {r#"
@@ -269,30 +268,109 @@ fn tag_in_a_shared_map_is_reported_only_if_no_taggable_resource_uses_it() {
             }
         "#},
     ] {
-        // Adds a mark below the alias's first line.
-        let header = "resource \"aws_kms_alias\" \"a\" {\n";
-        let note = "^^^^^^^^^^^^^^^^^^^^^^^^^^^^ declaration-does-not-reach\n";
-        check(&module("", other_use).replace(header, &[header, note].concat()));
+        // Adds a mark below the group's first line.
+        let header = "resource \"aws_inspector_resource_group\" \"a\" {\n";
+        let note = "^".repeat(header.len() - 3) + " declaration-does-not-reach\n";
+        check(&module("", other_use).replace(header, &[header, &note].concat()));
     }
 }
 
 #[test]
-fn fix_for_a_tag_in_a_local_replaces_the_resources_tags_argument_with_an_ignore_comment() {
+fn fix_for_tags_from_a_local_only_deletes_the_argument() {
     let locals = indoc! {r#"
         locals {
-          tags = { "gantrycd$0:resource-identity" = "null" }
+          tags = { "gantrycd:resource-identity" = "null" }
         }
     "#};
     let block = indoc! {r#"
         resource "aws_kms_alias" "a" {
-          tags = local.tags
+          tags = local$0.tags
         }
     "#};
-    // The local stays as it is, while the alias gains the comment and loses its `tags` line.
-    let after = format!("{locals}# gantrycd:resource-identity: ignore=true\n{block}");
     check_action(
         &format!("#- main.tf\n{locals}{block}"),
-        "Ignore ",
-        &after.replace("$0", "").replace("  tags = local.tags\n", ""),
+        "Delete the tags",
+        &format!("{locals}{block}").replace("  tags = local$0.tags\n", ""),
     );
+}
+
+/// A block whose `tags` argument the provider rejects, with the mark that expects the finding.
+const REJECTED: &str = indoc! {r#"
+    resource "aws_s3_bucket_policy" "p" {
+      count = 0
+      tags  = var.tags
+      ^^^^^^^^^^^^^^^^ untaggable-type: unsupported argument
+    }
+"#};
+
+#[test]
+fn any_tags_argument_is_reported_wherever_the_block_is() {
+    let example = "#- examples/a/main.tf\nmodule \"m\" { source = \"../..\" }\n";
+    for (path, others) in [
+        ("main.tf", ""),
+        ("main.tf", example),
+        ("m/main.tf", TWO_STACKS),
+        ("modules/unused/main.tf", ""),
+    ] {
+        check(&format!("{others}\n#- {path}\n{REJECTED}"));
+    }
+    // An ignore comment doesn't make the provider accept the argument.
+    check(indoc! {r#"
+        #- main.tf
+        # gantrycd:resource-identity: ignore=true
+        resource "aws_kms_alias" "a" {
+          tags = {}
+          ^^^^^^^^^ untaggable-type
+        }
+        resource "google_project_iam_member" "m" {
+          labels = {}
+          ^^^^^^^^^^^ untaggable-type
+        }
+    "#});
+}
+
+#[test]
+fn tags_argument_is_not_reported_if_the_provider_version_may_accept_it() {
+    let unmarked = REJECTED.replace(
+        "  ^^^^^^^^^^^^^^^^ untaggable-type: unsupported argument\n",
+        "",
+    );
+    for (version, block) in [
+        ("4.67.0", &*unmarked),
+        ("6.0.0", REJECTED),
+        ("99.0.0", &unmarked),
+    ] {
+        check(&formatdoc! {r#"
+            #- main.tf
+            {block}
+            #- .terraform.lock.hcl
+            provider "registry.terraform.io/hashicorp/aws" {{
+              version = "{version}"
+            }}
+        "#});
+        check(&formatdoc! {r#"
+            #- modules/unused/main.tf
+            {block}
+            #- modules/unused/versions.tf
+            terraform {{
+              required_providers {{
+                aws = {{ source = "hashicorp/aws", version = "~> {version}" }}
+              }}
+            }}
+        "#});
+    }
+}
+
+#[test]
+fn every_fix_deletes_a_tags_argument_on_a_type_that_takes_blocks() {
+    let before = indoc! {r#"
+        #- main.tf
+        resource "aws_autoscaling_group" "g" {
+          tags = { "gantrycd$0:resource-identity" = "null" }
+        }
+    "#};
+    let after = "resource \"aws_autoscaling_group\" \"g\" {\n}\n";
+    check_action(before, "Delete the tags", after);
+    let comment = "# gantrycd:resource-identity: ignore=true\n";
+    check_action(before, "Ignore ", &[comment, after].concat());
 }
