@@ -48,7 +48,7 @@ pub mod internals {
     pub use crate::project::states::external::ExternalBlock;
     pub use crate::settings::YEAR;
     pub use crate::settings::placeholders::find_invalid_placeholder;
-    pub use crate::state::recognize::may_be_show_output;
+    pub use crate::state::recognize::may_be_state;
     pub use crate::terragrunt::context::{SharedContext, UnitContext};
     pub use crate::terragrunt::download::hash_text;
     pub use crate::terragrunt::file::STACK_FILE;

@@ -60,7 +60,7 @@ pub use objects::ObjectSet;
 pub use outputs::{NAMING_ATTRIBUTES, OutputShape, OutputShapes, SequenceKind};
 pub(crate) use outputs::{PlannedShape, RowReference};
 pub(crate) use packed_rows::StateReader;
-pub(crate) use recognize::may_be_show_output;
+pub(crate) use recognize::may_be_state;
 pub use rows::{LostRows, RecordedRows};
 pub use saved_plan::read_whole_plan;
 

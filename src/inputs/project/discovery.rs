@@ -14,6 +14,7 @@ mod ignored_stacks;
 mod input_digest;
 pub(super) mod lone_module;
 pub(super) mod module_sources;
+mod named_states;
 mod old_copies;
 pub(crate) mod provider_version;
 pub(super) mod refusals;

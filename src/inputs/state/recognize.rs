@@ -1,4 +1,4 @@
-//! Cheaply distinguishes the output of `show -json` from other JSON files.
+//! Cheaply distinguishes state and plans from other JSON files.
 //!
 //! State and plans can be saved under any file name, and a repository may contain large unrelated
 //! JSON files. We therefore stop parsing at the first characteristic key, or after a few unknown
@@ -16,9 +16,9 @@ use super::json::{Field, FromJson, Key};
 /// may add some. A file with more is something else.
 const MAX_UNKNOWN_KEYS: usize = 4;
 
-/// Whether a file looks like the output of `show -json`, or the start of it, with its keys in any
+/// Whether a file starts like raw state, or like the output of `show -json` with its keys in any
 /// order. This is a heuristic, and [`read`](super::read) has the final say.
-pub fn may_be_show_output(file: impl Read) -> bool {
+pub fn may_be_state(file: impl Read) -> bool {
     let Ok(mut input) = files::decode_stream(file) else {
         return false;
     };
@@ -35,18 +35,22 @@ pub fn may_be_show_output(file: impl Read) -> bool {
 }
 
 /// Scans the top-level keys, and signals a match by failing at the first one that is characteristic
-/// of `show -json`.
+/// of state or a plan.
 struct TopLevel;
 
 impl FromJson for TopLevel {
     fn from_object<'de, A: MapAccess<'de>>(mut object: A) -> Result<Option<Self>, A::Error> {
         let mut unknown_keys = 0;
+        let mut has_raw_key = false;
         while let Some(Key(key)) = object.next_key()? {
             match &*key {
                 "format_version" | "applyable" | "planned_values" | "prior_state"
                 | "resource_changes" | "resource_drift" | "output_changes" => {
                     return Err(A::Error::custom(key));
                 }
+                // Either key alone is too common.
+                "lineage" | "serial" if has_raw_key => return Err(A::Error::custom(key)),
+                "lineage" | "serial" => has_raw_key = true,
                 "values" | "configuration" => {
                     object.next_value::<Field<Section>>()?;
                     continue;

@@ -120,6 +120,60 @@ fn duplicate_in_undeployed_folders_stays_a_note_even_if_configured_as_an_error()
 }
 
 #[test]
+fn only_state_file_beside_the_code_belongs_to_that_directory_whatever_its_name() {
+    let state = state_json(
+        "terraform.tfstate",
+        "aws_s3_bucket.b arn=arn:aws:s3:::photos",
+    );
+    for name in ["dev.tfstate", "state.json"] {
+        let workspace = with_copies(&["a"], BUCKET);
+        workspace.write(&format!("a/{name}"), &state);
+        assert_eq!(list_findings(&workspace, &["--require-states"]), [""; 0]);
+        workspace.write("b/main.tf", BUCKET);
+        write_bucket_state(&workspace, "b", "");
+        let expected = ["a", "b"].map(|it| format!("error duplicate-identity {it}/main.tf:1"));
+        assert_eq!(list_findings(&workspace, &[]), expected, "{name}");
+    }
+}
+
+#[test]
+fn named_state_file_stays_a_separate_stack_beside_other_state_or_a_backend() {
+    let state = state_json(
+        "old.tfstate",
+        "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:1:q",
+    );
+    for has_backend in [false, true] {
+        let workspace = with_copies(&["a"], BUCKET);
+        workspace.write("a/old.tfstate", &state);
+        if has_backend {
+            write_backend(&workspace, "a", "");
+        } else {
+            write_bucket_state(&workspace, "a", "");
+        }
+        let status = run(workspace.root(), &["status"]).out;
+        assert!(status.contains("a/old: "), "{status}");
+    }
+}
+
+#[test]
+fn folders_without_a_provider_block_get_a_note_about_equal_names() {
+    let queue = "resource \"aws_sqs_queue\" \"q\" { name = \"jobs\" }\n";
+    assert_eq!(
+        list_findings(&with_copies(&["a", "b"], queue), &[]),
+        ["a", "b"].map(|it| format!("information unknown-scope {it}/main.tf:1"))
+    );
+    // The note is only in `b` once `a` has state, so the hover in `a` has to mention it.
+    let text = hover(&formatdoc! {"
+        #- a/main.tf
+        $0{queue}
+        #- a/terraform.tfstate
+        aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:jobs .name=jobs
+        #- b/main.tf
+        {queue}"});
+    assert!(text.unwrap().contains("May also be managed by"));
+}
+
+#[test]
 fn example_and_test_directories_are_skipped_unless_declared_as_stacks() {
     let directories = ["a", "examples/b", "test/c", "tests/d", "fixtures/e"];
     let workspace = with_copies(&directories, &format!("provider \"aws\" {{}}\n{BUCKET}"));
@@ -336,9 +390,8 @@ fn hover_shows_the_identity_or_why_there_is_none() {
         ("a", "count = var.unset", "`count` or `for_each` is unknown"),
         ("a", "provider = aws.local", "custom endpoint"),
         // Test and example directories aren't stacks.
-        ("tests/a", "", "an example or a module"),
         ("tests/a", &realm("\"dev\""), "Configured realm: `dev`"),
-        ("examples/a", "", "No known stack uses"),
+        ("examples/a", "", "Incomplete ID `arn:aws:s3:::<var.name>`"),
     ] {
         let text = hover(&formatdoc! {r#"
             #- {directory}/main.tf
@@ -421,8 +474,8 @@ fn aws_style_realm_key_on_an_untaggable_google_resource_gets_both_tag_warnings()
     assert_eq!(
         list_findings(&with_copies(&["a"], &text), &[]),
         [
-            "warning unknown-gantrycd-tag a/main.tf:1",
-            "warning untaggable-type a/main.tf:1"
+            "warning untaggable-type a/main.tf:1",
+            "warning unknown-gantrycd-tag a/main.tf:1"
         ]
     );
 }

@@ -22,6 +22,7 @@ use crate::state::State;
 use super::declared_workspaces::{add_declared, remove_unused_defaults};
 use super::ignored_stacks::remove_ignored_copies;
 use super::module_sources::{local_directories, source_patterns};
+use super::named_states::attach_named_states;
 use super::root_modules::RootModules;
 use super::state_copies::{
     follow_renamed_directories, move_inventories_to_planned_stacks, remove_copies,
@@ -197,6 +198,7 @@ pub fn discover(workspace: &Workspace, modules: &HashMap<Arc<Path>, Arc<Module>>
     }
     stacks.extend(external::find_external_stacks(workspace));
     remove_copies(&mut stacks);
+    attach_named_states(workspace, (modules, &root_modules), &mut stacks);
     external::use_inventory_names(&mut stacks);
     add_planned_workspaces(workspace, &mut stacks);
     move_inventories_to_planned_stacks(workspace, &mut stacks);

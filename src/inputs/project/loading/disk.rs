@@ -16,7 +16,7 @@ use ignore::{DirEntry, WalkBuilder};
 use crate::config::is_configuration;
 use crate::packages::PACKAGE_DIRECTORY;
 use crate::project::INVENTORY_DIRECTORY;
-use crate::state::may_be_show_output;
+use crate::state::may_be_state;
 use crate::terragrunt::{
     CACHE_DIRECTORY, STACK_DIRECTORY, is_entry_file, is_in_download, may_be_terragrunt_file,
 };
@@ -144,7 +144,7 @@ impl Listing {
                 .parent()
                 .is_some_and(|it| configured.contains(it))
             {
-                listing.add_show_output(root, entry);
+                listing.add_json_state(root, entry);
             }
         }
         for directory in &configured {
@@ -207,14 +207,14 @@ impl Listing {
         }
     }
 
-    /// Adds a JSON file to the state files if it looks like the output of `show -json`.
-    fn add_show_output(&mut self, root: &Path, entry: DirEntry) {
-        let may_be_state = match files::open(entry.path()) {
-            Ok(file) => may_be_show_output(file),
+    /// Adds a JSON file to the state files if it looks like state or a plan.
+    fn add_json_state(&mut self, root: &Path, entry: DirEntry) {
+        let is_candidate = match files::open(entry.path()) {
+            Ok(file) => may_be_state(file),
             // The file can't be opened, so its name is all we have to go on.
             Err(_) => entry.file_name().to_string_lossy().contains("state"),
         };
-        if may_be_state {
+        if is_candidate {
             self.add_state(root, entry);
         }
     }

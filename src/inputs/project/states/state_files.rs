@@ -136,7 +136,9 @@ pub(crate) fn states_by_directory<'a>(
                 match name {
                     "terraform.tfstate" => states.main = Some(state),
                     "errored.tfstate" => states.errored = Some(state),
-                    name if !name.ends_with(".json") => states.named.push((path, state)),
+                    name if !name.ends_with(".json") || is_raw(file) => {
+                        states.named.push((path, state))
+                    }
                     _ if file.loaded.problem == Some(FileFault::NotAState) => {}
                     _ => states.show_json.push(state),
                 }
@@ -144,6 +146,11 @@ pub(crate) fn states_by_directory<'a>(
         }
     }
     by_directory
+}
+
+fn is_raw(file: &StateFile) -> bool {
+    let mut states = file.loaded.state.iter();
+    states.any(|it| it.format == StateFormat::StateV4)
 }
 
 pub(crate) fn to_stack_state(
