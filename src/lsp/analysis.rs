@@ -12,6 +12,7 @@ mod cache_writer;
 pub(crate) mod coverage;
 pub(crate) mod draft;
 pub(crate) mod failure;
+pub(crate) mod first_findings;
 mod job;
 mod open_workspace;
 pub(crate) mod problems;

@@ -55,6 +55,7 @@ pub(crate) struct Session {
     pub(crate) client: Client,
     capabilities: OnceLock<ClientCapabilities>,
     pub(crate) received_settings: Mutex<ReceivedSettings>,
+    awaits_settings: watch::Sender<bool>,
     pub(crate) documents: DashMap<Arc<Path>, Document>,
     /// Open documents that are out of sync.
     desynced_documents: DashMap<Arc<Path>, Document>,
@@ -119,6 +120,7 @@ impl Session {
             client,
             capabilities: OnceLock::new(),
             received_settings: Mutex::default(),
+            awaits_settings: watch::Sender::default(),
             documents: DashMap::new(),
             desynced_documents: DashMap::new(),
             client_paths: Mutex::default(),

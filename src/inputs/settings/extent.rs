@@ -19,6 +19,8 @@ pub enum WorkspaceExtent {
     /// Just the root directory and its [`OWN_SUBDIRECTORIES`]. Used for a file outside any
     /// repository.
     Directory,
+    /// Just the given directory and its ancestors up to the root.
+    Branch(Arc<Path>),
     /// Just the listed directories, which are open in the same editor window. The root is their
     /// common ancestor.
     Window(BTreeSet<Arc<Path>>),
@@ -34,6 +36,7 @@ impl WorkspaceExtent {
                         .iter()
                         .any(|it| directory.starts_with(root.join(it)))
             }
+            Self::Branch(tip) => tip.starts_with(directory),
             Self::Window(members) => members.iter().any(|it| directory.starts_with(it)),
         }
     }
@@ -42,7 +45,7 @@ impl WorkspaceExtent {
     /// window.
     pub fn top_directories<'a>(&'a self, root: &'a Path) -> Vec<&'a Path> {
         match self {
-            Self::Tree | Self::Directory => vec![root],
+            Self::Tree | Self::Directory | Self::Branch(_) => vec![root],
             Self::Window(members) => members.iter().map(Arc::as_ref).collect(),
         }
     }

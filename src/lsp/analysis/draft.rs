@@ -13,9 +13,9 @@
 //! - Hovers for the value of a variable, local or module argument. Hovers for identities, outputs,
 //!   providers and blocks with a gantrycd tag wait. At startup, so do hovers in a called module if
 //!   state has to be loaded.
-//! - Findings at the edit, computed from a single stack, for a module shared by 16 or more stacks
-//!   or for any open file at startup. These may disappear again if the code turns out to be valid
-//!   in another stack. Cross-stack findings wait.
+//! - Findings at the edit, computed from a single stack, for a module shared by 16 or more stacks.
+//!   These may disappear again if the code turns out to be valid in another stack. Cross-stack
+//!   findings wait.
 //!
 //! All other requests compare stacks, so they wait for the analysis. The exception is at startup,
 //! when a request about a root module is answered from that one stack once loading has taken a
@@ -24,7 +24,6 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
-use std::time::Duration;
 
 use gantrycd_analysis::{Draft, Snapshot};
 use gantrycd_checks::CheckRunner;
@@ -115,7 +114,10 @@ impl Analysis {
             let query = shared.query(&self.session, move |draft, mut view| {
                 // A called module can behave differently for each caller, so one stack isn't
                 // enough.
-                if draft.is_called(path.parent()?) {
+                let directory = path.parent()?;
+                if draft.is_called(directory)
+                    || draft.snapshot().nodes_of_directory(directory).is_empty()
+                {
                     return None;
                 }
                 view.workspaces = vec![check_file(draft, &path, &view.editor_settings)?.into()];
@@ -152,12 +154,8 @@ impl SharedDraft {
     /// finish within that time, so an earlier answer that ignores the other stacks would only
     /// mislead.
     pub(crate) async fn wait_for_quick_load(&self) {
-        self.wait_while_loading(COMPLETE_ANSWER_TIMEOUT).await;
-    }
-
-    pub(crate) async fn wait_while_loading(&self, time: Duration) {
         if let Some(since) = self.loading_since {
-            clock::sleep_until(since + time).await;
+            clock::sleep_until(since + COMPLETE_ANSWER_TIMEOUT).await;
         }
     }
 
@@ -179,7 +177,7 @@ impl SharedDraft {
                 return None;
             }
             let mut content = slot.take()?;
-            let answer = POOL.as_ref()?.install(|| {
+            let answer = run_beside_analysis(|| {
                 let view = content.update(&session);
                 query(&content.draft, view)
             });
@@ -228,15 +226,20 @@ impl DraftContent {
     }
 }
 
-/// Plans the first stack that uses `path`, and runs the single-stack checks on that file.
+/// Runs `query` on the drafts' thread pool. Returns `None` if its threads couldn't be started.
+pub(super) fn run_beside_analysis<T: Send>(query: impl FnOnce() -> Option<T> + Send) -> Option<T> {
+    POOL.as_ref()?.install(query)
+}
+
+/// Plans the first stack that uses `path`, if any, and runs the single-stack checks on that file.
 pub(crate) fn check_file(
     draft: &Draft,
     path: &Arc<Path>,
     editor: &Settings,
 ) -> Option<WorkspaceView> {
     let all = draft.snapshot();
-    let stack = all.nodes_of_file(all.file(path)?).first()?.stack;
-    let snapshot = draft.plan_only([stack].into());
+    let node = all.nodes_of_file(all.file(path)?).first();
+    let snapshot = draft.plan_only(node.iter().map(|it| it.stack).collect());
     let findings = CheckRunner::without_comparison(&snapshot, [path.clone()], editor);
     Some(WorkspaceView::new(&snapshot, findings))
 }

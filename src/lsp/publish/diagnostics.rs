@@ -1,29 +1,25 @@
 //! Converts problems (groups of findings caused by one edit) to LSP diagnostics.
 //!
-//! [`list`] uses a finished analysis. While a slow analysis is still running, such as after an edit
-//! to a module that many stacks call, [`list_early`] provides preliminary diagnostics from a
-//! *draft*: a copy of the workspace in which only the stacks needed for a request are evaluated.
+//! [`list`] uses a finished analysis. While a slow analysis is still running, as at startup or
+//! after an edit to a module that many stacks call, [`list_early`] provides preliminary diagnostics
+//! from a single stack.
 
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
 
 use gantrycd_base::text::{Source, escape_control_characters};
 use gantrycd_checks::{Check, Place, Severity};
 use tower_lsp::ls_types as lsp;
 
-use crate::analysis::Analysis;
 use crate::analysis::draft::{check_file, is_widely_shared};
+use crate::analysis::first_findings::check_alone;
 use crate::analysis::problems::ShownProblem;
 use crate::analysis::view::AnalysisView;
+use crate::analysis::{Analysis, run_blocking};
 use crate::protocol::help_pages;
 use crate::session::Session;
 use crate::session::document::Document;
 use crate::session::locations::{location, range};
-
-/// How long to wait for the first analysis before falling back on a draft. If the analysis finishes
-/// this quickly, preliminary diagnostics would only flicker.
-const QUICK_LOAD: Duration = Duration::from_millis(50);
 
 /// Returns a file's diagnostics from a finished analysis.
 pub(crate) fn list(session: &Session, view: &AnalysisView, path: &Path) -> Vec<lsp::Diagnostic> {
@@ -49,47 +45,67 @@ pub(crate) fn list(session: &Session, view: &AnalysisView, path: &Path) -> Vec<l
     diagnostics
 }
 
-/// Computes preliminary diagnostics for a document that the analysis hasn't caught up with, by
-/// checking just one of the stacks that use it. Returns `None` if the client should wait for the
-/// full analysis.
+/// Computes preliminary diagnostics for a document that the analysis hasn't caught up with. Returns
+/// `None` if the client should wait for the full analysis.
 pub(crate) async fn list_early(
     analysis: &Analysis,
     path: Arc<Path>,
 ) -> Option<(Document, Vec<lsp::Diagnostic>)> {
+    let is_first = analysis.view.borrow().find_repository(&path).is_none();
+    if is_first {
+        list_first(analysis.session.clone(), path).await
+    } else {
+        list_from_draft(analysis, path).await
+    }
+}
+
+/// Lists the diagnostics that a document shows by itself, if there are any.
+async fn list_first(
+    session: Arc<Session>,
+    path: Arc<Path>,
+) -> Option<(Document, Vec<lsp::Diagnostic>)> {
+    let editor = session.wait_for_settings().await;
+    let document = session.documents.get(&path)?.clone();
+    let list = run_blocking(move || {
+        let checked = check_alone(&path, &document.source, &editor)?;
+        let problems = checked.list_problems(&path);
+        let certain = problems.iter().filter(|it| {
+            Check::by_code(it.problem.main().code).is_some_and(Check::needs_only_directory)
+        });
+        let diagnostics = certain.map(|it| diagnostic(&session, it, Some(&document.source)));
+        let diagnostics: Vec<_> = diagnostics.collect();
+        (!diagnostics.is_empty()).then_some((document, diagnostics))
+    });
+    list.await
+}
+
+/// Lists the diagnostics after an edit to a widely shared module, by checking just one of the
+/// stacks that use it.
+async fn list_from_draft(
+    analysis: &Analysis,
+    path: Arc<Path>,
+) -> Option<(Document, Vec<lsp::Diagnostic>)> {
     let shared = analysis.wait_for_draft(&path).await?;
-    shared.wait_while_loading(QUICK_LOAD).await;
     let session = analysis.session.clone();
     let analyzed = analysis.view.borrow().clone();
-    let before = analyzed.find_owner(&path).cloned();
+    let before = analyzed.find_owner(&path)?.clone();
     let document = session.documents.get(&path)?.clone();
-    let is_loading = shared.is_loading();
-    if let Some(before) = &before {
-        if !is_loading && !is_widely_shared(&before.snapshot, &path) {
-            return None;
-        }
-        if before.snapshot.source(&path)?.is_same(&document.source) {
-            // The user may have undone an edit that is still being analyzed, in which case the
-            // previous diagnostics apply again.
-            let is_undone = *analyzed.document_versions.get(&path)? != document.version;
-            return is_undone.then(|| (document, list(&session, &analyzed, &path)));
-        }
+    if !shared.is_loading() && !is_widely_shared(&before.snapshot, &path) {
+        return None;
+    }
+    if before.snapshot.source(&path)?.is_same(&document.source) {
+        // The user may have undone an edit that is still being analyzed, in which case the previous
+        // diagnostics apply again.
+        let is_undone = *analyzed.document_versions.get(&path)? != document.version;
+        return is_undone.then(|| (document, list(&session, &analyzed, &path)));
     }
     let answer = shared.query(&analysis.session, move |draft, view| {
         let source = draft.snapshot().source(&path)?;
-        let may_check = before.is_some() || is_loading;
-        if !may_check || !source.is_same(&document.source) {
+        if !source.is_same(&document.source) {
             return None;
         }
         let fresh = check_file(draft, &path, &view.editor_settings)?;
-        let mut shown = before
-            .as_deref()
-            .unwrap_or(&fresh)
-            .shown_after_edit(&path, &fresh)?;
-        if before.is_none() && draft.is_called(path.parent()?) {
-            shown.retain(|it| {
-                Check::by_code(it.problem.main().code).is_some_and(Check::needs_only_one_caller)
-            });
-        }
+        let shown = before.shown_after_edit(&path, &fresh)?;
         let diagnostics = shown
             .iter()
             .map(|shown| diagnostic(&session, shown, Some(source)));

@@ -34,6 +34,8 @@ pub(crate) struct ReceivedSettings {
     /// Incremented on every update and every request for settings, so that a response is ignored if
     /// it has been superseded.
     revision: u64,
+    /// The result of reading `current`.
+    read: Arc<Settings>,
 }
 
 /// Extracts gantrycd's settings from what the client sent: the `gantrycd` section if there is one,
@@ -110,6 +112,7 @@ impl Session {
             configuration.revision += 1;
             configuration.revision
         };
+        self.awaits_settings.send_replace(true);
         let session = self.clone();
         // Use a separate task, because a handler must not wait for the client.
         tasks::spawn(async move {
@@ -121,7 +124,14 @@ impl Session {
                 let settings = answer.into_iter().next().unwrap_or_default();
                 session.update_settings(settings, Some(revision));
             }
+            session.awaits_settings.send_replace(false);
         });
+    }
+
+    /// Returns the editor's settings, once the client has answered any request for them.
+    pub(crate) async fn wait_for_settings(&self) -> Arc<Settings> {
+        _ = self.awaits_settings.subscribe().wait_for(|it| !it).await;
+        self.received_settings.lock().read.clone()
     }
 
     /// Applies `settings`, where null means the settings from `initialize`. For a response to
@@ -147,8 +157,9 @@ impl Session {
             settings => read_editor_settings(settings),
         };
         received.current = settings;
+        received.read = Arc::new(editor_settings);
         // Record the change while holding the lock, so that updates are applied in order.
-        self.record_change(|changes| changes.editor_settings = Some(Arc::new(editor_settings)));
+        self.record_change(|changes| changes.editor_settings = Some(received.read.clone()));
         drop(received);
         if !mistakes.is_empty() {
             self.notify(

@@ -115,16 +115,11 @@ fn editor_features_respond_before_the_first_full_analysis_finishes() {
     editor.replace(file, QUEUE_AND_LOCAL, &with_realm("a b"));
     let hover = editor.send_request("textDocument/hover", editor.params_at(file, "n$0ame"));
 
-    // The full analysis gives better results, so the server waits for it briefly before using a
-    // draft: 50 ms for findings, and a second for a hover.
-    editor.advance(Duration::from_millis(49));
-    assert!(editor.problems(file).is_empty());
-    editor.advance(Duration::from_millis(1));
     assert_eq!(editor.problems(file), ["2 error malformed-realm"]);
     // The diagnostics are for the edited document, whose version is 2.
     assert_eq!(editor.diagnostics(file).version, Some(2));
-    // This brings the total to 999 ms.
-    editor.advance(Duration::from_millis(949));
+    // The full analysis gives a better hover, so the server waits a second for it.
+    editor.advance(Duration::from_millis(999));
     assert!(!editor.is_answered(hover));
     editor.advance(Duration::from_millis(1));
     let text = &editor.answer(hover).unwrap()["contents"]["value"];
@@ -206,7 +201,7 @@ fn edit_updates_diagnostics_and_their_positions_while_analysis_is_still_running(
 }
 
 #[test]
-fn diagnostics_before_the_first_full_analysis_load_only_the_state_of_open_stacks() {
+fn diagnostics_before_the_first_full_analysis_load_no_state() {
     let example = workspace(30);
     let state = r#"{"version": 4, "serial": 1, "lineage": "x", "resources": []}"#;
     // Half of the stacks have local state, and the other half cached state. `s1` and `s2` also have
@@ -222,27 +217,20 @@ fn diagnostics_before_the_first_full_analysis_load_only_the_state_of_open_stacks
         .hold(Hold::Plans)
         .hold(Hold::Git)
         .start();
-    // Let the wait for the full analysis expire, so that the server uses drafts.
-    editor.advance(Duration::from_millis(50));
-    // The number is the running total of state files loaded: one for `s0`, and two each for `s1`
-    // and `s2`.
-    for (file, states) in [(STACK, 1), ("s1/main.tf", 3), ("s2/main.tf", 5)] {
+    for file in [STACK, "s1/main.tf", "s2/main.tf"] {
         editor.open(file);
         editor.replace(file, QUEUE_AND_LOCAL, &with_realm("a b"));
         assert_eq!(editor.problems(file), ["2 error malformed-realm"]);
-        assert_eq!(editor.count_work("loaded states"), states);
+        assert_eq!(editor.count_work("loaded states"), 0);
     }
     editor.release(Hold::Plans);
-    // The full analysis loads all 32, including those that the drafts had loaded.
-    assert_eq!(editor.count_work("loaded states"), 5 + 32);
+    assert_eq!(editor.count_work("loaded states"), 32);
     assert_eq!(editor.problems(STACK), ["2 error malformed-realm"]);
 }
 
 #[test]
-fn malformed_realm_in_a_module_is_reported_before_the_first_analysis() {
+fn mistakes_in_a_modules_tags_are_reported_before_the_first_analysis() {
     let example = workspace(300);
-    // `aws_route` doesn't support tags, which causes a second finding. That one has to wait for the
-    // full analysis, because another caller might pass the same map to a type that does.
     let route =
         format!("resource \"aws_route\" \"r\" {{ tags = {{ \"{REALM_KEY}\" = \"a\" }} }}\n");
     example.write(MODULE, with_realm("a b") + &route);
@@ -250,8 +238,8 @@ fn malformed_realm_in_a_module_is_reported_before_the_first_analysis() {
         .hold(Hold::Plans)
         .start();
     editor.open(MODULE);
-    editor.advance(Duration::from_secs(1));
-    assert_eq!(editor.problems(MODULE), ["2 error malformed-realm"]);
+    let expected = ["2 error malformed-realm", "7 warning untaggable-type"];
+    assert_eq!(editor.problems(MODULE), expected);
     editor.release(Hold::Plans);
-    assert_eq!(editor.problems(MODULE).len(), 2);
+    assert_eq!(editor.problems(MODULE), expected);
 }

@@ -62,10 +62,9 @@ impl Check {
         matches!(self.scopes()[0], CheckScope::File(_))
     }
 
-    /// Whether a finding in a shared module holds regardless of the module's other callers. Most
-    /// tag checks drop their finding if the tag takes effect for any caller.
-    pub fn needs_only_one_caller(&self) -> bool {
-        self.needs_no_stack() || self.code == codes::MALFORMED_REALM
+    /// Whether the check's findings in a file can be trusted before any other directory is read.
+    pub fn needs_only_directory(&self) -> bool {
+        self.code == codes::SYNTAX || matches!(self.scope, CheckScope::StackOrFile(..))
     }
 
     /// Whether the check compares stacks with each other, judging by its main scope.
