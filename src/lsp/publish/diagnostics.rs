@@ -69,8 +69,11 @@ async fn list_first(
     let list = run_blocking(move || {
         let checked = check_alone(&path, &document.source, &editor)?;
         let problems = checked.list_problems(&path);
+        let is_root =
+            (checked.snapshot.stacks.iter_lazy()).any(|it| it.completeness.is_root_module());
         let certain = problems.iter().filter(|it| {
-            Check::by_code(it.problem.main().code).is_some_and(Check::needs_only_directory)
+            let check = Check::by_code(it.problem.main().code);
+            check.is_some_and(|it| it.needs_only_directory(is_root))
         });
         let diagnostics = certain.map(|it| diagnostic(&session, it, Some(&document.source)));
         let diagnostics: Vec<_> = diagnostics.collect();

@@ -4,9 +4,9 @@
 //! `policy_arn`. The arguments come from the type's overlap rules.
 
 use gantrycd_base::text::{join_with, quote};
+use gantrycd_identity::ProviderRules;
 use gantrycd_identity::overlap::{OverlapRole, OverlapType};
 use gantrycd_identity::template::split_path;
-use gantrycd_identity::{IdSource, Mode, ProviderRules};
 use gantrycd_inputs::config::MergedBlock;
 
 /// Whether a rule with this role finds conflicts between two resources from their arguments.
@@ -19,14 +19,9 @@ pub(crate) fn is_compared_role(role: OverlapRole) -> bool {
 
 /// Says that a resource has no ID, and how it is compared instead.
 pub(crate) fn describe_absent_id(resource_type: &str, block: Option<&MergedBlock>) -> String {
-    let start = match IdSource::for_type(resource_type, Mode::Managed) {
-        // Recent versions of Terraform derive an identity from its arguments.
-        IdSource::TerraformIdentity(_) => "No ID of its own",
-        IdSource::Attributes(_) => "No identity",
-    };
     let comparison = describe_compared_arguments(resource_type, block);
     let comparison = comparison.unwrap_or_else(|| "Not checked for duplicates".to_owned());
-    format!("{start}. {comparison}")
+    format!("No identity. {comparison}")
 }
 
 /// Names the arguments by which a type is compared, or returns `None` if it isn't. Where a rule has

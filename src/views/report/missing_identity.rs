@@ -202,6 +202,10 @@ impl Subject<'_> {
                 (Some(NO_FORM.to_owned()), Need::Nothing)
             }
             (_, KnownId::Absent | KnownId::Possible) => self.explain_by_arguments(),
+            (MissingPart::Arguments { .. }, KnownId::Forms(ids)) if are_complete(ids) => {
+                let reason = "Not compared by ID, because the cloud may reject or rewrite this one";
+                (Some(reason.to_owned()), Need::Nothing)
+            }
             (missing, KnownId::Forms(ids)) => {
                 let (cause, need) = self.explain_id(missing, known.uses_default);
                 // An emulator's IDs may not even have this form.

@@ -145,7 +145,10 @@ impl ReportPrinter<'_> {
             None if self.has_state(explanation) => {
                 IdentityStatus::NotInState.describe(Markup::Plain)
             }
-            None => NO_STATE.to_owned(),
+            None => match self.find_missing_identity(explanation) {
+                Some(missing) => missing.heading.describe(Markup::Plain),
+                None => NO_STATE.to_owned(),
+            },
         };
         let text = match explanation.relation {
             Relation::Requested => summary,
@@ -237,14 +240,7 @@ impl ReportPrinter<'_> {
         if let Some(reason) = self.find_planned_no_identity_reason(explanation) {
             return self.write_field("identity", &format!("none: {reason}"));
         }
-        let address = &explanation.address;
-        let tree = self.snapshot.stacks.lazy(explanation.stack).tree.as_ref();
-        let missing = tree
-            .and_then(|it| it.find_resource(address))
-            .and_then(|(id, _)| {
-                MissingIdentity::find(self.snapshot, (explanation.stack, id), Some(address))
-            });
-        let Some(missing) = missing else {
+        let Some(missing) = self.find_missing_identity(explanation) else {
             return self.write_field("identity", "unknown");
         };
         // Don't wrap the line, because an unknown part of an ID can contain spaces.
@@ -253,6 +249,13 @@ impl ReportPrinter<'_> {
         if let Some(reason) = missing.reason.filter(|_| explanation.gap.is_none()) {
             self.write_field("", &reason);
         }
+    }
+
+    fn find_missing_identity(&self, explanation: &Explanation) -> Option<MissingIdentity> {
+        let (stack, address) = (explanation.stack, &explanation.address);
+        let tree = self.snapshot.stacks.lazy(stack).tree.as_ref()?;
+        let (id, _) = tree.find_resource(address)?;
+        MissingIdentity::find(self.snapshot, (stack, id), Some(address))
     }
 
     /// Whether state is available for the resource's stack. Without it, we can't tell whether the

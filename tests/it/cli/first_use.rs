@@ -407,6 +407,32 @@ fn hover_shows_the_identity_or_why_there_is_none() {
 }
 
 #[test]
+fn hover_says_why_a_complete_but_invalid_id_is_not_compared() {
+    let text = hover("#- main.tf\n$0resource \"google_storage_bucket\" \"b\" { name = \"x\" }\n");
+    assert!(text.unwrap().contains("may reject or rewrite"));
+}
+
+#[test]
+fn explain_shows_the_same_incomplete_ids_as_the_hover() {
+    let queues = indoc! {r#"
+        resource "aws_sqs_queue" "q" {
+          for_each = toset(["x", "y"])
+          name     = "q-${each.key}"
+        }
+    "#};
+    let shown = hover(&format!("#- a/main.tf\n$0{queues}")).unwrap();
+    let heading = shown.lines().next().unwrap().trim().replace('`', "");
+    assert!(heading.ends_with(":q-y"), "{heading}");
+    let workspace = with_copies(&["a", "b"], queues);
+    // The second query matches both stacks, so it also prints a list.
+    for (query, count) in [("a/aws_sqs_queue.q", 1), ("aws_sqs_queue.q", 4)] {
+        let out = run(workspace.root(), &["explain", query]).out;
+        let words = Vec::from_iter(out.split_whitespace()).join(" ");
+        assert_eq!(words.matches(&heading).count(), count, "{out}");
+    }
+}
+
+#[test]
 fn advice_for_an_unknown_aws_account_is_to_configure_it_instead_of_fetching_state() {
     const NOTHING_COMPARED: &str = "No resource could be compared";
     let out = run(with_backends(ROLE_AND_USER).root(), &["check"]).out;

@@ -229,17 +229,27 @@ fn diagnostics_before_the_first_full_analysis_load_no_state() {
 }
 
 #[test]
-fn mistakes_in_a_modules_tags_are_reported_before_the_first_analysis() {
+fn mistakes_in_tags_are_reported_before_the_first_analysis_unless_a_caller_matters() {
     let example = workspace(300);
     let route =
         format!("resource \"aws_route\" \"r\" {{ tags = {{ \"{REALM_KEY}\" = \"a\" }} }}\n");
     example.write(MODULE, with_realm("a b") + &route);
+    example.write("s0/route.tf", &route);
     let mut editor = TestEditor::builder(example.root())
         .hold(Hold::Plans)
         .start();
     editor.open(MODULE);
-    let expected = ["2 error malformed-realm", "7 warning untaggable-type"];
-    assert_eq!(editor.problems(MODULE), expected);
+    editor.open("s0/route.tf");
+    assert_eq!(
+        editor.problems("s0/route.tf"),
+        ["1 warning untaggable-type"]
+    );
+    // A caller of the module could lock a provider version in which routes take tags.
+    assert_eq!(editor.problems(MODULE), ["2 error malformed-realm"]);
     editor.release(Hold::Plans);
-    assert_eq!(editor.problems(MODULE), expected);
+    assert_eq!(
+        editor.problems("s0/route.tf"),
+        ["1 warning untaggable-type"]
+    );
+    assert_eq!(editor.problems(MODULE).len(), 2);
 }

@@ -124,13 +124,13 @@ fn hover_explains_why_a_resources_cloud_id_cannot_be_fully_predicted() {
         (
             "aws_s3_bucket_policy",
             r#"bucket = "files""#,
-            "No ID of its own. Compared with other stacks by `bucket`",
+            "No identity. Compared with other stacks by `bucket`",
             None,
         ),
         (
             "aws_route",
             "route_table_id = aws_route_table.t.id",
-            "No ID of its own. Compared with other stacks by `route_table_id`",
+            "No identity. Compared with other stacks by `route_table_id`",
             Some("Not compared yet"),
         ),
         (

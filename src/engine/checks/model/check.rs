@@ -63,8 +63,10 @@ impl Check {
     }
 
     /// Whether the check's findings in a file can be trusted before any other directory is read.
-    pub fn needs_only_directory(&self) -> bool {
-        self.code == codes::SYNTAX || matches!(self.scope, CheckScope::StackOrFile(..))
+    /// Outside a root module, the callers choose the provider version, which may accept more.
+    pub fn needs_only_directory(&self, is_root_module: bool) -> bool {
+        matches!(self.code, codes::SYNTAX | codes::MALFORMED_REALM)
+            || (is_root_module && matches!(self.scope, CheckScope::StackOrFile(..)))
     }
 
     /// Whether the check compares stacks with each other, judging by its main scope.

@@ -145,7 +145,10 @@ fn list_instances<'a>(
     id: ResourceId,
     only: Option<&Address>,
 ) -> Vec<BlockInstance<'a>> {
-    if let Some(instance) = only.and_then(|it| evaluation.resource_at(it)) {
+    // An address without a key stands for all instances of a repeated block.
+    if let Some(instance) = only.and_then(|it| evaluation.resource_at(it))
+        && !matches!(instance.repetition, Repetition::Unknown)
+    {
         return vec![instance];
     }
     let block = stack.resource(id);

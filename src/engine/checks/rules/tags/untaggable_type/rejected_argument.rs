@@ -113,7 +113,7 @@ fn check_resource(
     Some(match support {
         TagSupport::Blocks => finding
             .with_label(format!("`{resource_type}` takes its tags as blocks"))
-            .with_help(format!("replace `{name}` with one block for each tag")),
+            .with_help(format!("delete `{name}`, and write each tag as a block")),
         _ => finding
             .with_label(describe_support(resource_type, support, &evidence))
             .with_help(format!("delete `{name}`")),
