@@ -185,7 +185,7 @@ impl<'a> Declares<'a> {
             Self::MalformedRealm => Some(("malformed-realm", REALM)),
             Self::BareNull => Some(("bare-null", IDENTITY)),
             Self::UnknownTag => Some(("unknown-gantrycd-tag", "gantrycd:resource-identiti\"")),
-            Self::Unreachable => Some(("untaggable-type", IDENTITY)),
+            Self::Unreachable => Some(("untaggable-type", "tags = {")),
             Self::NearlyIgnored => Some(("malformed-ignore", "ignore=yes")),
             Self::Ignored if !has_arn => Some(("unused-ignore", "ignore=true")),
             _ => None,

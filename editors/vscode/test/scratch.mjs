@@ -1,11 +1,23 @@
 // Checks that two folders declaring the same bucket produce a finding, a hover and a working quick fix, even without
-// Git, a backend or state.
+// Git, a backend or state. Then checks the hovers for blocks without a complete ID.
 
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 
 import { appears, PACKAGE, runScenario, screenshot, showHover, waitUntil, withEditor, WORKSPACE } from './code.mjs';
+
+const NEW_BLOCKS = `variable "prefix" {}
+
+resource "aws_s3_bucket_policy" "photos" {
+  bucket = "acme-photos"
+  tags   = { Env = "dev" }
+}
+
+resource "aws_iam_role" "ci" {
+  name = "\${var.prefix}-ci"
+}
+`;
 
 await runScenario(async () => {
   assert.deepEqual(fs.readdirSync(WORKSPACE), ['a', 'b']);
@@ -32,5 +44,13 @@ await runScenario(async () => {
     await page.keyboard.press('Control+s');
     const comment = '# gantrycd:resource-identity: ignore=true\nresource';
     await waitUntil('the file is saved', () => fs.readFileSync(file, 'utf8').startsWith(comment));
+
+    fs.writeFileSync(file, NEW_BLOCKS);
+    const line = text => page.locator('.editor-group-container .view-line', { hasText: text }).first();
+    await line('aws_iam_role').waitFor();
+    await showHover(page, line('aws_iam_role'), 'Incomplete ID arn:aws:iam::<account>:role/<var.prefix>-ci');
+    await screenshot(page, 'incomplete-id');
+    await showHover(page, line('aws_s3_bucket_policy'), 'Compared with other stacks by bucket');
+    await screenshot(page, 'no-id');
   });
 });

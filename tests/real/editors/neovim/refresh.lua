@@ -10,7 +10,7 @@ editor.run(function()
   -- Go to the bucket's header.
   editor.go(8, 12)
   local hover = editor.hover(client)
-  local advice = 'Identity unknown  \nIts ID comes from the state, which hasn\'t been fetched. Quick fix: "Fetch state"'
+  local advice = 'Incomplete ID `arn:aws:s3:::<bucket>`  \nQuick fix: "Fetch state"'
   editor.equal(hover, advice, 'the hover before')
 
   local answer
