@@ -22,8 +22,8 @@ use gantrycd_plan::{Action, LazyStack, PendingImport, ResolvedRow};
 use crate::snapshot::Snapshot;
 use crate::snapshot::missing_modules::loses_module;
 
-/// The resources whose existing objects a stack destroys, replaces or forgets, with the action for
-/// each.
+/// The resources whose existing objects a stack destroys, replaces, renames or forgets, with the
+/// action for each.
 struct Removals(BTreeMap<Address, Action>);
 
 impl Removals {
@@ -38,7 +38,7 @@ impl Removals {
         }
         let rows = stack.force().rows.unpack_all().iter();
         Self(
-            rows.filter(|row| !row.keeps_object())
+            rows.filter(|row| !row.keeps_object() || row.change.action == Action::Rename)
                 .map(|row| (row.address.clone(), row.change.action))
                 .collect(),
         )
@@ -63,8 +63,8 @@ impl StateMismatch {
     }
 }
 
-/// Whether the base revision destroys, replaces or forgets a resource's object in the same way as
-/// the current configuration.
+/// Whether the base revision destroys, replaces, renames or forgets a resource's object in the same
+/// way as the current configuration.
 pub fn is_removed_in_base(snapshot: &Snapshot, row: RowRef) -> bool {
     let Some(revision) = &snapshot.revision else {
         return false;
