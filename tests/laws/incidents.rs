@@ -44,6 +44,13 @@ fn assert_incident(file: &str) {
         return;
     }
     assert_eq!(exit_code, Some(1), "{report:#}");
+    // The edit leaves other stacks alone, but deletes something of its own that holds data.
+    if expectations.trim() == "quiet apart from data-loss" {
+        let failing = elements(&report["findings"]).filter(|it| it["severity"] != "information");
+        let others: Vec<_> = failing.filter(|it| it["code"] != "data-loss").collect();
+        assert!(others.is_empty(), "{others:#?}");
+        return;
+    }
     for expected in expectations.lines() {
         let is_found =
             elements(&report["findings"]).any(|finding| matches_expectation(finding, expected));
