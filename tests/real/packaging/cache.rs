@@ -145,11 +145,14 @@ fn github_pull_request_job_reuses_the_cache_saved_by_a_push() {
     // invalidate the cache.
     let module = Example::empty();
     module.write("name", "jobs");
-    let queue = r#"resource "aws_sqs_queue" "q" { name = file("${path.module}/name") }"#;
+    let queue = indoc! {r#"
+        variable "n" {}
+        resource "aws_sqs_queue" "q" { name = "${file("${path.module}/name")}${var.n}" }
+    "#};
     module.write("main.tf", queue);
     let source = module.root().display();
-    let call = format!("module \"m\" {{ source = \"file://{source}\" }}\n");
     for number in 0..OTHER_STACKS {
+        let call = format!("module \"m\" {{\n source = \"file://{source}\"\n n = {number}\n}}\n");
         let path = format!("live/other{number}/call.tf");
         repository.files.write(&path, &call);
     }

@@ -98,11 +98,13 @@ impl Answer {
     /// in the workspace, which findings put before each stack name, as in `q0007/b`.
     pub fn judge(&self, harms: &Harms, directory: &str) -> Verdict {
         let verdicts = (harms.keys()).map(|broken_stack| self.judge_harm(broken_stack, directory));
+        // Only harm to other stacks is recorded, so a warning about a stack's own data isn't judged.
+        let mut findings = self.findings.iter().filter(|it| it["code"] != "data-loss");
         // The worst verdict for a broken stack wins. If there is none, the change is harmless.
         match verdicts.max() {
             Some(worst) => worst,
-            None if !self.fails() => Verdict::Quiet,
-            None if self.findings.iter().all(states_uncertainty) => Verdict::Doubted,
+            None if findings.clone().next().is_none() => Verdict::Quiet,
+            None if findings.all(states_uncertainty) => Verdict::Doubted,
             None => Verdict::FalseAlarm,
         }
     }
