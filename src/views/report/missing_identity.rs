@@ -39,7 +39,7 @@ pub(crate) enum Heading {
         mode: Mode,
         uses_default: bool,
     },
-    /// What is said in place of an ID.
+    /// The sentence for a block that has no ID to show.
     Text(String),
 }
 
