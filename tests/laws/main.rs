@@ -35,6 +35,7 @@ mod same_name_laws;
 mod scratch_law;
 mod secret_laws;
 mod spelling_laws;
+mod surface_law;
 mod table;
 mod toggles;
 mod typing_law;

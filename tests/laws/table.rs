@@ -7,8 +7,8 @@ use super::law::Law;
 use super::{
     advice_law, allow_law, deployed_advice, deployed_laws, editor_laws, evidence_laws, filter_law,
     followed_law, id_form_law, limit_law, link_laws, listed_law, loss_laws, remedy_law,
-    same_name_laws, scratch_law, secret_laws, spelling_laws, typing_law, unrelated_edit_law,
-    verdict_laws, view_laws,
+    same_name_laws, scratch_law, secret_laws, spelling_laws, surface_law, typing_law,
+    unrelated_edit_law, verdict_laws, view_laws,
 };
 
 /// The arguments of `Law::new` are:
@@ -66,6 +66,7 @@ pub const LAWS: &[Law] = &[
     // These cover caching, limits, secrets and how the results are presented.
     Law::new(Other, "stored", 250, verdict_laws::results_do_not_depend_on_where_state_is_stored),
     Law::new(Other, "editor", 200, verdict_laws::editor_shows_every_finding_in_a_source_file),
+    Law::new(Other, "surfaces", 400, surface_law::every_surface_gives_the_same_answer).with_base(),
     Law::new(Other, "three-lines", 200, verdict_laws::diagnostic_fits_in_three_lines_even_with_a_caveat),
     Law::new(Other, "limit", 50, limit_law::limit_that_hides_a_finding_is_reported),
     Law::new(Other, "secret", 250, secret_laws::no_case_depends_on_a_secret),
