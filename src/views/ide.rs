@@ -28,7 +28,7 @@ mod target;
 pub mod tree;
 mod unit_paths;
 
-pub use action::{OfferedFix, actions, fix_all, ignore_unreached, select_anchors};
+pub use action::{OfferedFix, actions, fix_all, ignore_unreached, select_anchors, select_problems};
 pub use completion::{Completion, CompletionKind, completes_from_other_stacks, completion};
 pub(crate) use definition::Definition;
 pub use definition::definition;

@@ -13,7 +13,7 @@
 use std::fs;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_checks::{Check, CheckRunner, EditorProblems, Finding};
+use gantrycd_checks::{Check, CheckRunner, EditorProblems, Finding, Medium};
 use gantrycd_fetch::import_state;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_support::fixture::show_file;
@@ -73,9 +73,13 @@ pub fn diagnostic_fits_in_three_lines_even_with_a_caveat(case: &CaseRun) -> Viol
     let (mut count, mut malformed) = (0, Vec::new());
     for (path, _) in findings.by_file().files() {
         for mut finding in show_file(&findings, path).problems {
-            let before = finding.text.diagnostic_lines(&Default::default());
+            let before = finding
+                .text
+                .diagnostic_lines(&Default::default(), Medium::Editor);
             finding.text.add_caveat(CAVEAT);
-            let lines = finding.text.diagnostic_lines(&Default::default());
+            let lines = finding
+                .text
+                .diagnostic_lines(&Default::default(), Medium::Editor);
             let message = lines.join("\n");
             let expected_lines = if finding.text.help.is_some() { 3 } else { 2 };
             let is_well_formed = message.lines().count() == expected_lines

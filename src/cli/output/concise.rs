@@ -10,7 +10,8 @@ use super::summary;
 /// Renders `PATH:LINE:COLUMN: SEVERITY[CODE]: TITLE` for each finding, followed by the summary.
 pub(super) fn render(report: &CheckReport) -> String {
     let lines = report.findings.iter().map(|finding| {
-        let location = &finding.location;
+        let shown = report.anchors.anchor(finding);
+        let location = &shown.location;
         let [start, _] = report.snapshot.positions(location, Encoding::Utf32);
         let line = format!(
             "{}:{}:{}: {}[{}]: {}",
@@ -19,11 +20,10 @@ pub(super) fn render(report: &CheckReport) -> String {
             start.character + 1,
             finding.severity.as_str(),
             finding.code,
-            finding.text.title
+            shown.text().title
         );
         escape_control_characters(&line) + "\n"
     });
-    let parts = report.problems.iter().flat_map(|problem| &problem.parts);
-    let counts: ProblemCounts = parts.map(|part| part.main.severity).collect();
+    let counts: ProblemCounts = report.findings.iter().map(|it| it.severity).collect();
     lines.collect::<String>() + &summary::render(report, counts)
 }

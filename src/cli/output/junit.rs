@@ -8,7 +8,7 @@
 
 use std::collections::HashMap;
 
-use gantrycd_checks::{Finding, Severity};
+use gantrycd_checks::{Anchor, Finding, Severity};
 use quick_junit::{NonSuccessKind, TestCase, TestCaseStatus, TestSuite};
 
 use super::report::CheckReport;
@@ -22,16 +22,16 @@ use super::repository_paths::RepositoryPaths;
 pub(super) fn render(checked: &CheckReport, failing: Severity) -> Result<String, String> {
     let paths = RepositoryPaths::new(checked.snapshot);
     let mut report = quick_junit::Report::new("gantrycd-ls");
-    for findings in checked
-        .findings
-        .chunk_by(|a, b| a.location.path == b.location.path)
-    {
-        let path = replace_controls(&paths.path(&findings[0].location));
+    let anchors = checked.findings.iter().map(|it| checked.anchors.anchor(it));
+    let mut anchors: Vec<_> = anchors.collect();
+    anchors.sort_by(|a, b| a.location.path.cmp(&b.location.path));
+    for anchors in anchors.chunk_by(|a, b| a.location.path == b.location.path) {
+        let path = replace_controls(&paths.path(&anchors[0].location));
         let mut suite = TestSuite::new(&path);
         let mut names = HashMap::new();
-        for finding in findings {
-            let name = unique_name(finding, &mut names);
-            let mut case = test_case(&paths, finding, name, failing);
+        for shown in anchors {
+            let name = unique_name(shown.finding, &mut names);
+            let mut case = test_case(&paths, shown, name, failing);
             case.set_classname(&path);
             case.extra.insert("file".into(), path.as_str().into());
             suite.add_test_case(case);
@@ -69,20 +69,16 @@ fn unique_name(finding: &Finding, seen: &mut HashMap<String, usize>) -> String {
     }
 }
 
-fn test_case(
-    paths: &RepositoryPaths,
-    finding: &Finding,
-    name: String,
-    failing: Severity,
-) -> TestCase {
-    let at = paths.region(&finding.location);
+fn test_case(paths: &RepositoryPaths, shown: &Anchor, name: String, failing: Severity) -> TestCase {
+    let (finding, text) = (shown.finding, shown.text());
+    let at = paths.region(&shown.location);
     let details = format!(
         "{}:{}:{}: {}: {}",
-        paths.path(&finding.location),
+        paths.path(&shown.location),
         at.start_line,
         at.start_column,
         finding.severity.as_str(),
-        finding.message() + &paths.related_lines(&finding.text)
+        text.message() + &paths.related_lines(&text)
     );
     if finding.severity < failing || !finding.may_fail_check() {
         let mut case = TestCase::new(replace_controls(&name), TestCaseStatus::success());
@@ -91,7 +87,7 @@ fn test_case(
     }
     let mut failure = TestCaseStatus::non_success(NonSuccessKind::Failure);
     failure.set_type(finding.code);
-    failure.set_message(replace_controls(&finding.message()));
+    failure.set_message(replace_controls(&text.message()));
     failure.set_description(replace_controls(&details));
     TestCase::new(replace_controls(&name), failure)
 }

@@ -241,8 +241,10 @@ impl SummaryPage<'_> {
         } else {
             problem.text.short_notes(others)
         };
-        for note in notes {
-            add_detail(&self.prose(&note), None);
+        let has_all_locations = group.is_some() && problem.text.related.len() <= MAX_NAMES;
+        let stacks = problem.describe_unnamed_stacks(&notes);
+        for note in stacks.iter().filter(|_| !has_all_locations).chain(&notes) {
+            add_detail(&self.prose(note), None);
         }
         if let Some(help) = &problem.text.help() {
             add_detail("**help**", Some(help));

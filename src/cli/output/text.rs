@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use annotate_snippets::{AnnotationKind, Element, Group, Level, Origin, Renderer, Snippet};
 use gantrycd_analysis::{Snapshot, TouchedObject};
 use gantrycd_base::text::{
-    Encoding, MAX_NAMES, Span, count_noun, describe_stacks_up_to, escape_control_characters, quote,
+    Encoding, MAX_NAMES, Span, count_noun, describe_stacks_up_to, escape_control_characters,
 };
 use gantrycd_checks::{FindingGroup, MAX_RELATED, Place, Problem, Severity, locate_claim};
 use gantrycd_inputs::project::StackId;
@@ -179,23 +179,15 @@ fn snippet_groups<'a>(report: &CheckReport<'a>, problem: &Problem) -> Vec<Group<
     groups
 }
 
-/// Counts the locations that aren't shown. It also names the affected stacks if neither the title
-/// nor the `notes` do, because the help may refer to them as "these 4 stacks".
+/// Counts the locations that aren't shown, and names the stacks that would be missing with them.
 fn describe_omitted(problem: &Problem, count: usize, notes: &[String]) -> Option<String> {
-    let conflicts = problem.findings().filter_map(|it| it.conflict.as_ref());
-    let stacks: BTreeSet<_> = conflicts.flat_map(|it| it.consumer_stacks()).collect();
-    let shown = problem.text.title.clone() + &notes.concat();
-    let mut text = format!("and {}", count_noun(count, "more location"));
-    if stacks
-        .iter()
-        .any(|stack| !shown.contains(&quote(stack.name())))
-    {
-        text += &format!(
-            "; this affects {}",
-            describe_stacks_up_to(MAX_NAMES, &stacks)
-        );
-    }
-    (count > 0).then_some(text)
+    (count > 0).then(|| {
+        let locations = format!("and {}", count_noun(count, "more location"));
+        match problem.describe_unnamed_stacks(notes) {
+            Some(stacks) => format!("{locations}; {stacks}"),
+            None => locations,
+        }
+    })
 }
 
 /// Builds a footer such as a note or help line. Control characters are escaped here, because the

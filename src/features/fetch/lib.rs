@@ -48,7 +48,7 @@ pub use status::stack_states_json;
 pub use store::write_private;
 pub use targets::{
     FetchTarget, StackFilter, TargetError, TargetSelection, WorkspaceFilter, find_target,
-    is_config_newer, is_remote, select_targets,
+    is_config_newer, select_targets,
 };
 /// Cancels a fetch, which also kills the programs that it started.
 pub use tokio_util::sync::CancellationToken as CancelToken;

@@ -32,7 +32,7 @@ pub enum StackFilter {
     /// Stacks that match these names or globs, or are under these paths. Paths can be absolute or
     /// relative to the workspace root.
     Named(Vec<String>),
-    /// All stacks with remote state, as determined by [`is_remote`].
+    /// All stacks with remote state, which is any state that isn't a file in the workspace.
     All,
     /// Like `All`, but only stacks whose cached state is missing, outdated or older than their
     /// configuration.
@@ -177,7 +177,10 @@ pub fn select_targets(
     settings: &StateSettings,
     selection: &TargetSelection,
 ) -> Result<Vec<FetchTarget>, TargetError> {
-    let remote = snapshot.stacks.iter_lazy().filter(|stack| is_remote(stack));
+    let remote = snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|stack| stack.has_remote_state());
     let selected: Vec<FetchTarget> = match &selection.stacks {
         StackFilter::All => remote.map(target).collect(),
         StackFilter::Changed => {
@@ -283,7 +286,10 @@ fn matching_targets(snapshot: &Snapshot, name: &str) -> Result<Vec<FetchTarget>,
         .iter_lazy()
         .filter(|it| it.directory.starts_with(&path));
     if below.clone().next().is_some() {
-        return Ok(below.filter(|it| is_remote(it)).map(target).collect());
+        return Ok(below
+            .filter(|it| it.has_remote_state())
+            .map(target)
+            .collect());
     }
     let glob = compile_glob(name)?;
     let stacks = snapshot
@@ -369,20 +375,6 @@ fn target(stack: &Arc<LazyStack>) -> FetchTarget {
         secrets: backend.map(backend_secrets).unwrap_or_default(),
         note: None,
     }
-}
-
-/// Whether a stack's state has to be fetched, because it isn't a file in the workspace. This
-/// includes a Terragrunt unit whose local state lives in Terragrunt's cache.
-pub fn is_remote(stack: &LazyStack) -> bool {
-    let backend = stack.backend.as_deref();
-    let has_file = stack
-        .state
-        .as_ref()
-        .is_some_and(|it| it.file.format != StateFormat::Inventory);
-    let is_in_cache = stack.unit.as_ref().is_some_and(|unit| !unit.is_excluded)
-        && !has_file
-        && backend.is_none_or(|it| it.text("path").is_none());
-    is_in_cache || backend.is_some_and(|it| !it.is_local())
 }
 
 /// Whether a stack's configuration was modified after its state was cached. Also returns `true` if

@@ -8,7 +8,6 @@ use std::time::SystemTime;
 
 use gantrycd_analysis::{Coverage, Snapshot, count_coverage};
 use gantrycd_checks::DOWNLOAD_ACTION;
-use gantrycd_fetch::is_remote;
 use gantrycd_inputs::settings::Settings;
 use gantrycd_plan::{GapReason, LazyStack};
 use gantrycd_views::setup::{Advisor, CoverageReport};
@@ -74,5 +73,5 @@ impl CoverageStatus {
 
 /// Whether the stack's remote backend may hold state that isn't available locally.
 pub(crate) fn lacks_remote_state(stack: &LazyStack) -> bool {
-    stack.state.is_none() && !stack.is_never_applied() && is_remote(stack)
+    stack.state.is_none() && !stack.is_never_applied() && stack.has_remote_state()
 }

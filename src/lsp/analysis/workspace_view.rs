@@ -12,7 +12,6 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_checks::{
     CheckRunner, EditorProblems, EditorReview, FileProblems, FindingsByFile, is_cross_stack,
 };
-use gantrycd_fetch::is_remote;
 
 use super::bases::Bases;
 use super::coverage::CoverageStatus;
@@ -67,7 +66,7 @@ impl WorkspaceView {
                 .find(&stack.directory)
                 .and_then(|it| it.arrived_at);
             arrived_at.is_some_and(|time| stack.has_cached_state_older_than(time))
-                && is_remote(stack)
+                && stack.has_remote_state()
         });
         let old_states = old.map(|stack| stack.id).collect();
         result.all_files_changed |= old_states != self.problems.old_states;

@@ -8,7 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_base::text::{Source, escape_control_characters};
-use gantrycd_checks::{Check, Place, Severity};
+use gantrycd_checks::{Check, Medium, Place, Severity, Text};
 use tower_lsp::ls_types as lsp;
 
 use crate::analysis::draft::{check_file, is_widely_shared};
@@ -135,9 +135,8 @@ fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) 
         .then(|| help_pages::uri(problem.main().code))
         .flatten();
     let is_unnecessary = problem.is_unnecessary() && capabilities.unnecessary_tag;
-    let lines = problem
-        .text
-        .diagnostic_lines(&Place::new(snapshot, &problem.location.path));
+    let place = Place::new(snapshot, &problem.location.path);
+    let lines = (problem.text).diagnostic_lines(&place, choose_medium(session, &problem.text));
     // Redact sensitive IDs here, because the transport's final redaction pass doesn't know about a
     // draft's stacks.
     let prepare =
@@ -161,5 +160,19 @@ fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) 
             let headline = snapshot.stacks.redaction().apply(headline.to_owned());
             serde_json::json!({ "headline": headline })
         }),
+    }
+}
+
+/// Words the help as in a report if this session can't offer an action that it would name.
+fn choose_medium(session: &Session, text: &Text) -> Medium {
+    let Some(help) = text.help.as_ref().map(|it| it.to_phrase()) else {
+        return Medium::Editor;
+    };
+    if help.has_fetch() && !session.is_trusted()
+        || help.recipe().is_some() && !session.capabilities().shows_documents
+    {
+        Medium::Report
+    } else {
+        Medium::Editor
     }
 }

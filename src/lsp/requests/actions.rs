@@ -9,8 +9,7 @@
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 
 use gantrycd_base::text::{Source, Span};
-use gantrycd_checks::steps::Investigate;
-use gantrycd_checks::{CHECK_CODES, Finding, describe_old_state, list_state_sources};
+use gantrycd_checks::{CHECK_CODES, Finding, Help, describe_old_state, list_state_sources};
 use gantrycd_views::ide::{self, OfferedFix};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -57,12 +56,6 @@ pub(crate) fn code_actions(
     let named = named_spans(file, &context.diagnostics);
     let shown = &file.workspace.list_problems(&file.path);
     let actions = offered_actions(file, span, &named, context.only.as_deref());
-    // If fetching state can settle whether a possible duplicate is real, offer that ahead of the
-    // fixes that guess or suppress the finding.
-    let is_fetch_first = actions
-        .iter()
-        .filter_map(|(_, it)| it.finding)
-        .any(|finding| finding.text.step() == Some(&Investigate::WhichScope.into()));
     let to_action = |(kind, action): (CodeActionKind, OfferedFix)| {
         let (edit, data) = if file.session.capabilities().resolves_edits {
             let data = CodeActionData {
@@ -90,14 +83,14 @@ pub(crate) fn code_actions(
             ..Default::default()
         }))
     };
-    let commands = command_actions(file, shown, span, &named, context);
-    let fixes = actions.into_iter().filter_map(to_action).collect();
-    let groups = if is_fetch_first {
-        [commands, fixes]
-    } else {
-        [fixes, commands]
-    };
-    Some(groups.concat())
+    // Users tend to take the first action, so that must not be a guess or a suppression while the
+    // help asks for something else.
+    let (resolving, other_fixes): (Vec<_>, Vec<_>) =
+        (actions.into_iter()).partition(|(_, action)| action.fix.changes_state());
+    let [resolving, other_fixes] =
+        [resolving, other_fixes].map(|it| it.into_iter().filter_map(to_action).collect());
+    let [advised, other_commands] = command_actions(file, shown, span, &named, context);
+    Some([resolving, advised, other_fixes, other_commands].concat())
 }
 
 /// Returns the spans of our own diagnostics among those sent with a request. They may lie outside
@@ -112,44 +105,48 @@ fn named_spans(file: &OpenFile, diagnostics: &[lsp::Diagnostic]) -> Vec<Span> {
 }
 
 /// Lists the actions that run a command instead of editing files: opening a recipe or a finding's
-/// other repository, fetching state or downloading modules.
+/// other repository, fetching state or downloading modules. The first list holds those that the
+/// help at `span` asks for.
 fn command_actions(
     file: &OpenFile,
     shown: &[ShownProblem],
     span: Span,
     named: &[Span],
     context: &lsp::CodeActionContext,
-) -> Vec<lsp::CodeActionOrCommand> {
+) -> [Vec<lsp::CodeActionOrCommand>; 2] {
     let only = context.only.as_ref();
     let kind = CodeActionKind::QUICKFIX;
     if only.is_some_and(|only| !only.iter().any(|it| includes_kind(it, &kind))) {
-        return Vec::new();
+        return Default::default();
     }
     let problems = file.workspace.current_problems(&file.path);
     let anchors = ide::select_anchors(&problems, span, named);
     let findings: Vec<_> = anchors.iter().map(|anchor| anchor.finding).collect();
+    let selected: Vec<_> = ide::select_problems(&problems, span, named).collect();
+    let helps = selected.iter().filter_map(|it| it.text.help.as_ref());
+    let advises_fetch = helps.map(Help::to_phrase).any(|help| help.has_fetch());
 
-    let mut commands = Vec::new();
+    let (mut advised, mut others) = (Vec::new(), Vec::new());
     if file.session.capabilities().shows_documents
         && let Some((finding, url)) = findings
             .iter()
             .find_map(|it| Some((it, it.link_elsewhere()?)))
     {
         let title = "Open the other stack in the browser".to_owned();
-        commands.push((open_command(title, &url), Some(finding)));
+        others.push((open_command(title, &url), Some(*finding)));
     }
     if file.session.capabilities().shows_documents
-        && let Some((finding, recipe)) =
-            findings.iter().find_map(|it| Some((it, it.text.recipe()?)))
+        && let Some((problem, recipe)) =
+            selected.iter().find_map(|it| Some((it, it.text.recipe()?)))
     {
-        commands.push((recipe_command(recipe), Some(finding)));
+        advised.push((recipe_command(recipe), Some(problem.main())));
     }
     let mut wanted = Vec::new();
     for finding in &findings {
         wanted.extend(
             list_fetchable(file, finding)
                 .into_iter()
-                .map(|(kind, path)| (kind, path, Some(finding))),
+                .map(|(kind, path)| (kind, path, Some(*finding))),
         );
     }
     if may_need_fetch(file, span) {
@@ -170,25 +167,28 @@ fn command_actions(
                     .iter()
                     .find(|(kind, path, _)| *kind == fetchable && is_own(path))
             {
-                commands.extend(
-                    fetch_commands(file, repository, fetchable)
-                        .into_iter()
-                        .map(|it| (it, *finding)),
-                );
+                let commands = fetch_commands(file, repository, fetchable).into_iter();
+                let commands = commands.map(|it| (it, *finding));
+                if advises_fetch && fetchable == Fetchable::States {
+                    // A recipe only applies once the state is known, so fetching goes before it.
+                    advised.splice(..0, commands);
+                } else {
+                    others.extend(commands);
+                }
             }
         }
     }
-    let actions = commands
-        .into_iter()
-        .map(|(command, finding)| lsp::CodeAction {
+    let to_action = |(command, finding): (lsp::Command, Option<&Finding>)| {
+        lsp::CodeActionOrCommand::CodeAction(lsp::CodeAction {
             title: command.title.clone(),
             command: Some(command),
             kind: Some(kind.clone()),
             diagnostics: finding
                 .and_then(|it| matching_diagnostics(file, shown, it, &context.diagnostics)),
             ..Default::default()
-        });
-    actions.map(lsp::CodeActionOrCommand::CodeAction).collect()
+        })
+    };
+    [advised, others].map(|commands| commands.into_iter().map(to_action).collect())
 }
 
 /// Fills in the edit for the action that the user selected. Returns `None` if the file has changed

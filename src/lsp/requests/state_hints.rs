@@ -15,7 +15,7 @@ use gantrycd_checks::Help;
 use gantrycd_checks::{
     DOWNLOAD_ACTION, FETCH_ACTION, Finding, format_age, is_cross_stack, list_state_sources,
 };
-use gantrycd_fetch::{is_config_newer, is_remote};
+use gantrycd_fetch::is_config_newer;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_plan::{GapReason, LazyStack};
@@ -66,7 +66,7 @@ pub(super) fn list_fetchable<'a>(
         if lacks_modules(stack) || finding.is_unchecked_module() {
             fetchable.push((Fetchable::Modules, &*stack.directory));
         }
-        if is_remote(stack)
+        if stack.has_remote_state()
             && !finding.is_unchecked_module()
             && (asks_for_fetch || !has_current_state(file, stack))
         {

@@ -12,8 +12,8 @@ use std::path::Path;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Encoding, Span};
 use gantrycd_checks::{
-    Anchor, Edit, FileProblems, Finding, Fix, FixKind, FixLister, FixValidator, forbids_opt_out,
-    ignore_comment_fix,
+    Anchor, Edit, FileProblems, Finding, Fix, FixKind, FixLister, FixValidator, Problem,
+    forbids_opt_out, ignore_comment_fix,
 };
 use gantrycd_inputs::config::BlockRef;
 use gantrycd_inputs::project::is_editable;
@@ -64,26 +64,33 @@ pub fn select_anchors<'a, 'f>(
     cursor: Span,
     named: &[Span],
 ) -> Vec<&'f Anchor<'a>> {
-    let source = file.snapshot.checkout().source(&file.path);
-    let line_start = source.map(|source| source.line_start(cursor.start));
-    let is_meant = |location: &Location| {
-        let span = file.span_in_checkout(location);
-        // The marker for a deleted block has zero width, so match it anywhere on its line.
-        span.is_empty() && Some(span.start) == line_start
-            || touch(span, cursor)
-            || named.contains(&span)
-    };
-    let of_problems: HashSet<_> = file
-        .problems
-        .iter()
-        .filter(|problem| is_meant(&problem.location))
+    let of_problems: HashSet<_> = select_problems(file, cursor, named)
         .flat_map(|problem| &problem.anchors)
         .map(|anchor| anchor.location.span)
         .collect();
-    file.anchors
-        .iter()
-        .filter(|anchor| of_problems.contains(&anchor.location.span) || is_meant(&anchor.location))
-        .collect()
+    let is_selected = |anchor: &&Anchor| {
+        of_problems.contains(&anchor.location.span)
+            || is_meant(file, &anchor.location, cursor, named)
+    };
+    file.anchors.iter().filter(is_selected).collect()
+}
+
+/// Selects the problems that are shown at `cursor` or at one of the `named` spans.
+pub fn select_problems<'a, 'f>(
+    file: &'f FileProblems<'a>,
+    cursor: Span,
+    named: &[Span],
+) -> impl Iterator<Item = &'f Problem<'a>> {
+    (file.problems.iter()).filter(move |problem| is_meant(file, &problem.location, cursor, named))
+}
+
+fn is_meant(file: &FileProblems, location: &Location, cursor: Span, named: &[Span]) -> bool {
+    let span = file.span_in_checkout(location);
+    let source = file.snapshot.checkout().source(&file.path);
+    // The marker for a deleted block has zero width, so match it anywhere on its line.
+    span.is_empty() && source.is_some_and(|it| it.line_start(cursor.start) == span.start)
+        || touch(span, cursor)
+        || named.contains(&span)
 }
 
 fn touch(a: Span, b: Span) -> bool {

@@ -179,14 +179,14 @@ fn gitlab_fingerprint_changes_when_a_duplicate_becomes_destructive_but_not_when_
 fn concise_format_prints_one_line_per_finding() {
     let checked = run_in_repository(&["check", "tests/example", "--format", "concise"]);
     // The example has six findings, which are followed by the summary and a "Next step" line. The
-    // summary counts each of the two duplicates once.
+    // summary counts those lines, including both sides of a duplicate.
     let lines: Vec<_> = checked.out.lines().collect();
     assert_eq!((checked.code, lines.len()), (Some(1), 8), "{checked:?}");
     assert_eq!(
         lines[3],
         r#"emulators/bob/providers.tf:22:45: error[malformed-realm]: The realm "localstack/bob" is malformed"#
     );
-    assert!(lines[6].starts_with("3 errors, 0 warnings, 1 note in 8 stacks"));
+    assert!(lines[6].starts_with("5 errors, 0 warnings, 1 note in 8 stacks"));
 }
 
 #[test]

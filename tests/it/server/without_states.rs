@@ -290,7 +290,7 @@ fn launch_template_copied_to_another_stack_is_reported_as_a_conflict_in_the_copy
     let shown = editor.all_problems().concat();
     let expected = "live/b/main.tf:1 error same-slot: This launch template is also declared in \
                     stack `live/a`\n";
-    assert!(shown.starts_with(expected), "{shown}");
+    assert!(shown.contains(expected), "{shown}");
 }
 
 #[test]

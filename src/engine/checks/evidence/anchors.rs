@@ -189,6 +189,18 @@ impl<'a> Anchor<'a> {
         locate_deletion(snapshot, &block.directory, &block.header)
     }
 
+    /// Moves an anchor that only stands in for a deleted block, like the stack's `backend`, to the
+    /// line where the block was deleted, if the base revision shows it.
+    pub(crate) fn avoid_stand_in(mut self, snapshot: &Snapshot) -> Self {
+        if self.location == self.finding.location
+            && self.finding.lacks_block(snapshot)
+            && let Some(line) = Self::own(self.finding).locate_deletion(snapshot)
+        {
+            self.location = line;
+        }
+        self
+    }
+
     /// Lists the edits inside the block whose header is at this anchor. Empty if the anchor isn't a
     /// block header.
     pub(crate) fn list_edits(&self, snapshot: &Snapshot) -> Vec<Location> {

@@ -40,6 +40,9 @@ pub(crate) enum CauseKey<'a> {
     /// The start of a line. Using the whole line makes the elements of an edited list a single
     /// edit.
     Line(Location),
+    /// The line where blocks were deleted, which is unrelated to the code that is there now.
+    /// Outputs are kept apart from resources, because one help can't cover both.
+    Deletion { line: Location, is_output: bool },
     /// A deleted block, which is identified directly because its location is only a substitute.
     Deleted(&'a DeletedBlock),
 }
@@ -60,8 +63,7 @@ impl<'a> Candidate<'a> {
     /// Lists a finding's edited locations or, if none was edited, its likely ones. The most likely
     /// comes first.
     pub(crate) fn list(snapshot: &Snapshot, finding: &'a Finding) -> Vec<Self> {
-        if finding.causes.impact.is_none() && finding.causes.sites.is_empty() {
-            // The finding isn't attributed to any change.
+        if !is_attributed(finding) {
             return Vec::new();
         }
         let (mut likely, mut unlikely): (Vec<_>, Vec<_>) =
@@ -92,6 +94,11 @@ impl<'a> Candidate<'a> {
         candidates
     }
 
+    /// Returns the candidate for an anchor, whether or not it was edited.
+    pub(crate) fn for_anchor(snapshot: &Snapshot, anchor: &Anchor<'a>) -> Self {
+        Self::at_edit(snapshot, anchor).unwrap_or_else(|| Self::new(snapshot, anchor.clone()))
+    }
+
     fn new(snapshot: &Snapshot, anchor: Anchor<'a>) -> Self {
         let line = anchor
             .replacing_argument()
@@ -112,22 +119,33 @@ impl<'a> Candidate<'a> {
     /// Returns a candidate at the anchor's edited line, or `None` if the anchor hasn't been edited
     /// since the base revision.
     fn at_edit(snapshot: &Snapshot, anchor: &Anchor<'a>) -> Option<Self> {
-        let line = if anchor.deleted_block().is_some() {
-            anchor.locate_deletion(snapshot)?
+        let (key, line) = if let Some(block) = anchor.deleted_block() {
+            let line = anchor.locate_deletion(snapshot)?;
+            let key = CauseKey::Deletion {
+                line: line.clone(),
+                is_output: &*block.header[0] == "output",
+            };
+            (key, line)
         } else {
-            anchor
+            let line = anchor
                 .replacing_argument()
                 .into_iter()
                 .chain([&anchor.location])
-                .find_map(|text| locate_edit(snapshot, text))?
+                .find_map(|text| locate_edit(snapshot, text))?;
+            (CauseKey::for_line(snapshot, &line), line)
         };
         Some(Self {
             anchor: anchor.clone(),
-            key: CauseKey::for_line(snapshot, &line),
+            key,
             line,
             is_edited: true,
         })
     }
+}
+
+/// Whether a finding is attributed to a change, so that it has candidates.
+pub(crate) fn is_attributed(finding: &Finding) -> bool {
+    finding.causes.impact.is_some() || !finding.causes.sites.is_empty()
 }
 
 /// Whether an anchor is a cause site that the state suggests may be responsible.

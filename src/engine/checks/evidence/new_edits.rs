@@ -23,7 +23,7 @@ use gantrycd_language::eval::Location;
 use super::anchors::{Anchor, Role};
 use super::candidates::Candidate;
 use super::sides::FindingGroup;
-use crate::model::{Finding, codes};
+use crate::model::Finding;
 
 /// Finds the edits that may have introduced a new problem, as anchors of one of the findings in
 /// `sides`. Returns nothing if one of those findings already points at an edit.
@@ -48,10 +48,8 @@ pub(crate) fn find_edits<'a>(snapshot: &Snapshot, sides: &FindingGroup<'a>) -> V
 fn is_at_edit(snapshot: &Snapshot, finding: &Finding) -> bool {
     let is_at_deletion =
         finding.location.span.is_empty() && snapshot.file(&finding.location.path).is_some();
-    let reads_deleted_output = finding.code == codes::MISSING_OUTPUT
-        && Anchor::own(finding).locate_deletion(snapshot).is_some();
     is_at_deletion
-        || reads_deleted_output
+        || Anchor::own(finding).locate_deletion(snapshot).is_some()
         || Anchor::calls(finding)
             .chain([Anchor::own(finding)])
             .any(|anchor| locate_edit(snapshot, &anchor.location).is_some())

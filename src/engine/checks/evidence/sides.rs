@@ -11,14 +11,14 @@ use std::path::Path;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::cache::Digest;
 use gantrycd_base::text::{MAX_NAMES, count_noun, describe_stacks_up_to, join_names, quote};
-use gantrycd_claims::{ConflictSubject, Harm, ObjectKey};
+use gantrycd_claims::{ConflictSubject, Harm, ObjectKey, RowOrStack};
 use gantrycd_inputs::project::StackId;
 
 use super::candidates::{Candidate, CauseKey};
 use crate::model::{Finding, Severity};
 
-/// All the findings about one duplicate object, cycle, move, missing output or shared state, or
-/// those with the same `problem_id`. Any other finding forms a group of its own.
+/// All the findings about one duplicate object, slot, cycle, move, missing output or shared state,
+/// or those with the same `problem_id`. Any other finding forms a group of its own.
 #[derive(Clone)]
 pub struct FindingGroup<'a> {
     /// The most severe finding. Ties favor the worse effect, then the stack that causes the
@@ -87,6 +87,9 @@ impl<'a> FindingGroup<'a> {
                     .map(|party| party.stack)
                     .min()
                     .map(GroupKey::State),
+                ConflictSubject::Overlap(ref used) if !used.is_removal() => Some(
+                    GroupKey::Parties(finding.code, conflict.parties().collect()),
+                ),
                 _ => finding.object_key().map(GroupKey::Object),
             }
         };
@@ -170,7 +173,8 @@ enum GroupKey<'a> {
     /// A move from one stack to another. Each stack reports its own worst effect, so that is part
     /// of the key.
     Move(StackId, StackId, Option<Harm>),
-
+    /// Resources that compete for a slot or a list. Each has a finding about the others.
+    Parties(&'static str, BTreeSet<RowOrStack>),
     Id(Digest),
 }
 

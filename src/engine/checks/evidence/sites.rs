@@ -11,11 +11,11 @@
 //! ```
 //!
 //! Cause sites let reports and editors point at the line that the user edited. The finding's own
-//! location stays at the resource, where baselines and machine-readable formats expect it.
+//! location stays at the resource, where baselines and the JSON format expect it.
 
 use std::sync::Arc;
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{Snapshot, locate_deletion};
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowOrStack, RowRef};
 use gantrycd_inputs::project::is_editable;
 use gantrycd_language::eval::Location;
@@ -85,6 +85,24 @@ pub(crate) fn add_cause_sites(snapshot: &Snapshot, finding: &mut Finding) {
         finding.causes.impact.get_or_insert(impact);
     }
     finding.causes.deleted = find_deleted_block(snapshot, finding);
+    relate_to_deletion(snapshot, finding);
+}
+
+/// Moves a related location from the causing stack's `backend`, which stands in for a deleted
+/// block, to the line where the base revision had that block.
+fn relate_to_deletion(snapshot: &Snapshot, finding: &mut Finding) {
+    if let Some((block, conflict)) = finding
+        .causes
+        .deleted
+        .as_ref()
+        .zip(finding.conflict.as_ref())
+        && let Some(line) = locate_deletion(snapshot, &block.directory, &block.header)
+        && let Some(stack) = snapshot.stacks.get_lazy(conflict.causes[0].stack)
+        && let Some(backend) = stack.backend_location()
+        && let Some(related) = (finding.text.related.iter_mut()).find(|it| it.location == backend)
+    {
+        related.location = line;
+    }
 }
 
 fn find_sources(

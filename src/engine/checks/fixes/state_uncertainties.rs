@@ -56,7 +56,7 @@ impl UnsoundState {
                 )
                 .into()
             }
-            _ => Phrase::from("fix the state, or ").then(Command::fetch([stack])),
+            _ => Phrase::from("fix the state").then_fetch(", or ", Command::fetch([stack]), ""),
         }
     }
 }

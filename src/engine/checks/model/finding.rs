@@ -53,8 +53,7 @@ pub struct Finding {
     /// The cross-stack conflict that the finding reports, if any.
     pub conflict: Option<Arc<Conflict>>,
     pub text: Text,
-    /// The offending source text. This is the location used in baselines and machine-readable
-    /// output.
+    /// The offending source text. This is the location used in baselines and JSON output.
     pub location: Location,
     /// The resource instances or stacks that the finding is about. There can be several when stacks
     /// share a block, in which case the message describes the first.

@@ -78,6 +78,11 @@ impl Fix {
         })
     }
 
+    /// Whether the fix writes or changes a `moved`, `removed` or `import` block.
+    pub fn changes_state(&self) -> bool {
+        (self.edits.iter()).any(|edit| edit.adds_refactoring() || edit.prevents_destruction())
+    }
+
     pub(crate) fn in_settings(path: &Arc<Path>, fix: SettingsFix) -> Self {
         Self::replacing(fix.title, Location::new(path, fix.span), &fix.new_text)
             .safe_if(fix.is_safe)

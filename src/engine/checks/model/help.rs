@@ -11,7 +11,11 @@ use super::{Finding, Medium, Phrase};
 
 /// Tells the user what to do about a finding.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct Help(Content);
+pub struct Help {
+    content: Content,
+    /// Whether every stack involved keeps its state in a local file, so that fetching can't help.
+    pub(crate) is_local: bool,
+}
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 enum Content {
@@ -23,19 +27,33 @@ enum Content {
 }
 
 impl Help {
-    pub(crate) fn for_author(step: Step) -> Self {
-        Self(Content::StepForAuthor(step.into()))
+    fn new(content: Content) -> Self {
+        Self {
+            content,
+            is_local: false,
+        }
+    }
+
+    /// Says that the step is only safe for the edit's author.
+    pub(crate) fn limit_to_author(&mut self) {
+        if let Content::Step(step) = &self.content {
+            self.content = Content::StepForAuthor(step.clone());
+        }
+    }
+
+    pub(super) fn set_step(&mut self, step: Step) {
+        self.content = Content::Step(step.into());
     }
 
     pub fn step(&self) -> Option<&Step> {
-        match &self.0 {
+        match &self.content {
             Content::Step(step) | Content::StepForAuthor(step) => Some(step),
             Content::FreeForm(_) => None,
         }
     }
 
     pub(crate) fn step_mut(&mut self) -> Option<&mut Step> {
-        match &mut self.0 {
+        match &mut self.content {
             Content::Step(step) | Content::StepForAuthor(step) => Some(step),
             Content::FreeForm(_) => None,
         }
@@ -46,7 +64,7 @@ impl Help {
     }
 
     pub fn to_phrase(&self) -> Phrase {
-        match &self.0 {
+        let phrase = match &self.content {
             Content::Step(step) => step.describe(),
             Content::StepForAuthor(step) => Phrase::from(
                 "don't apply unless you made this edit, because another branch may have been \
@@ -54,13 +72,18 @@ impl Help {
             )
             .then(step.describe()),
             Content::FreeForm(text) => text.clone(),
+        };
+        if self.is_local {
+            phrase.without_fetch()
+        } else {
+            phrase
         }
     }
 }
 
 impl From<Step> for Help {
     fn from(step: Step) -> Self {
-        Self(Content::Step(step.into()))
+        Self::new(Content::Step(step.into()))
     }
 }
 
@@ -73,7 +96,7 @@ impl Finding {
     /// Adds free-form help. `clippy.toml` restricts this to the rules about tags, comments and
     /// input files, whose advice can't destroy anything.
     pub(crate) fn with_help(mut self, help: impl Into<Phrase>) -> Self {
-        self.text.help = Some(Help(Content::FreeForm(help.into())));
+        self.text.help = Some(Help::new(Content::FreeForm(help.into())));
         self
     }
 }

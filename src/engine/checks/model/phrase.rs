@@ -99,11 +99,8 @@ pub struct Phrase(Vec<Part>);
 enum Part {
     Words(String),
     Command(Command),
-    /// Words that are shorter in an editor, where a quick fix does the work.
-    ByMedium {
-        editor: String,
-        report: String,
-    },
+    /// A fetch and the words around it, which are left out if there is nothing to fetch.
+    OptionalFetch(String, Command, String),
 }
 
 impl Phrase {
@@ -112,44 +109,56 @@ impl Phrase {
         self
     }
 
-    pub(crate) fn by_medium(editor: String, report: String) -> Self {
-        Self(vec![Part::ByMedium { editor, report }])
+    /// Appends a clause about fetching state that the phrase also reads well without.
+    pub(crate) fn then_fetch(mut self, before: &str, fetch: Command, after: &str) -> Self {
+        (self.0).push(Part::OptionalFetch(before.into(), fetch, after.into()));
+        self
     }
 
-    pub(crate) fn recipe(&self) -> Option<Recipe> {
-        self.0.iter().find_map(|part| match part {
-            Part::Command(Command::Recipe(recipe)) => Some(*recipe),
+    /// Leaves out the clauses that [`Self::then_fetch`] added.
+    pub(crate) fn without_fetch(mut self) -> Self {
+        (self.0).retain(|part| !matches!(part, Part::OptionalFetch(..)));
+        self
+    }
+
+    fn commands(&self) -> impl Iterator<Item = &Command> {
+        self.0.iter().filter_map(|part| match part {
+            Part::Words(_) => None,
+            Part::Command(command) | Part::OptionalFetch(_, command, _) => Some(command),
+        })
+    }
+
+    pub fn recipe(&self) -> Option<Recipe> {
+        self.commands().find_map(|command| match command {
+            Command::Recipe(recipe) => Some(*recipe),
             _ => None,
         })
     }
 
     pub(crate) fn has_download(&self) -> bool {
-        self.0
-            .iter()
-            .any(|part| matches!(part, Part::Command(Command::Download(_))))
+        self.commands().any(|it| matches!(it, Command::Download(_)))
     }
 
     pub fn has_fetch(&self) -> bool {
-        self.0
-            .iter()
-            .any(|part| matches!(part, Part::Command(Command::Fetch(_))))
+        self.commands().any(|it| matches!(it, Command::Fetch(_)))
     }
 
     pub fn describe(&self, medium: Medium) -> String {
         let mut text = String::new();
         for part in &self.0 {
-            match part {
-                Part::Words(words) => text += words,
-                Part::ByMedium { editor, .. } if medium == Medium::Editor => text += editor,
-                Part::ByMedium { report, .. } => text += report,
-                Part::Command(command) => {
-                    let mut clause = command.describe(medium);
-                    if text.ends_with(". ") {
-                        clause[..1].make_ascii_uppercase();
-                    }
-                    text += &clause;
+            let (before, command, after) = match part {
+                Part::Words(words) => (&**words, None, ""),
+                Part::Command(command) => ("", Some(command), ""),
+                Part::OptionalFetch(before, fetch, after) => (&**before, Some(fetch), &**after),
+            };
+            text += before;
+            if let Some(mut clause) = command.map(|it| it.describe(medium)) {
+                if text.ends_with(". ") {
+                    clause[..1].make_ascii_uppercase();
                 }
+                text += &clause;
             }
+            text += after;
         }
         text
     }

@@ -80,7 +80,10 @@ impl Text {
     }
 
     pub(crate) fn set_step(&mut self, step: impl Into<Step>) {
-        self.help = Some(step.into().into());
+        match &mut self.help {
+            Some(help) => help.set_step(step.into()),
+            None => self.help = Some(step.into().into()),
+        }
     }
 
     /// Formats the notes for a full report, skipping any that would repeat the first related

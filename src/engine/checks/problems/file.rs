@@ -26,7 +26,7 @@ use super::Problem;
 use super::marks::{Mark, list_marks};
 use super::problem::take_users_of_moves;
 use crate::evidence::anchors::{Anchor, Role};
-use crate::evidence::candidates::CauseKey;
+use crate::evidence::candidates::{Candidate, CauseKey, is_attributed};
 use crate::evidence::sides::{FindingGroup, OutputBlockKey, group_by_key, output_block};
 use crate::model::{Finding, Severity};
 
@@ -170,10 +170,15 @@ impl<'a> ProblemKey<'a> {
         }: &Mark<'a>,
     ) -> Option<Self> {
         let finding = anchor.finding;
-        let line = || CauseKey::for_line(snapshot, &narrow(snapshot, anchor));
-        let at_line = || match anchor.impact() {
-            Some(_) => Self::Cause(line()),
-            None => Self::Line(line(), finding.code),
+        let at_line = || {
+            let key = match find_candidate(snapshot, anchor) {
+                Some(candidate) => candidate.key,
+                None => CauseKey::for_line(snapshot, &anchor.location),
+            };
+            match anchor.impact() {
+                Some(_) => Self::Cause(key),
+                None => Self::Line(key, finding.code),
+            }
         };
         let is_at_cause = match anchor.role {
             Role::Edit => return anchor.impact().map(|_| at_line()),
@@ -183,18 +188,8 @@ impl<'a> ProblemKey<'a> {
         };
         // Group `unknown-scope` findings by line too, because all environments of a directory
         // report their possible duplicates at the same block.
-        if is_at_cause || finding.asks_for_scope() {
+        if is_at_cause || finding.asks_for_scope() || anchor.impact().is_some() {
             return Some(at_line());
-        }
-        if let Some(impact) = anchor.impact() {
-            return Some(match &impact.first().deleted {
-                // The backend block is the fallback location for every deleted block, so group by
-                // the deleted block instead of the line.
-                Some(block) if !anchor.location.span.is_empty() => {
-                    Self::Cause(CauseKey::Deleted(block))
-                }
-                _ => at_line(),
-            });
         }
         let kind = (finding.code, *severity);
         Some(if anchor.is_to_blame() {
@@ -210,17 +205,12 @@ impl<'a> ProblemKey<'a> {
     }
 }
 
-/// Returns the location to underline. A breaking change is narrowed from the block's header to the
-/// responsible edit, if there is exactly one and it comes after the header.
-fn narrow(snapshot: &Snapshot, anchor: &Anchor) -> Location {
-    if (anchor.finding.is_harmful() || anchor.finding.listed_consumers().is_some())
-        && let [edit] = &anchor.list_edits(snapshot)[..]
-        && edit.span.start > anchor.location.span.end
-        && !edit.span.is_empty()
-    {
-        return edit.clone();
-    }
-    anchor.location.clone()
+/// Returns the line and the grouping key that a report has for an anchor. Returns `None` if no
+/// change is to blame there, or if that line is in another file.
+fn find_candidate<'a>(snapshot: &Snapshot, anchor: &Anchor<'a>) -> Option<Candidate<'a>> {
+    (is_attributed(anchor.finding) && !matches!(anchor.role, Role::Edit))
+        .then(|| Candidate::for_anchor(snapshot, anchor))
+        .filter(|candidate| candidate.line.path == anchor.location.path)
 }
 
 fn join<'a>(snapshot: &Snapshot, mut marks: Vec<&Mark<'a>>) -> Problem<'a> {
@@ -242,7 +232,9 @@ fn join<'a>(snapshot: &Snapshot, mut marks: Vec<&Mark<'a>>) -> Problem<'a> {
         .collect();
     let mut problem = Problem::for_cause(anchors, parts);
     problem.severity = severity;
-    problem.location = narrow(snapshot, &problem.anchors[0]);
+    if let Some(candidate) = find_candidate(snapshot, &problem.anchors[0]) {
+        problem.location = candidate.line;
+    }
     problem.counted_harm = marks
         .iter()
         .filter(|mark| mark.is_counted && mark.anchor.is_to_blame())

@@ -9,8 +9,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{capitalize, describe_stacks};
+use gantrycd_base::text::{MAX_NAMES, capitalize, describe_stacks, describe_stacks_up_to, quote};
 use gantrycd_claims::{ConflictSubject, Harm};
+use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 
 use super::joined::join_texts;
@@ -107,6 +108,17 @@ impl<'a> Problem<'a> {
     /// Whether the message omits some of the findings or their locations.
     pub fn has_details(&self) -> bool {
         self.is_summary() || self.parts.len() > 1
+    }
+
+    /// Names the affected stacks if neither the title nor the `notes` that a report shows do,
+    /// because the help may refer to them as "these 4 stacks".
+    pub fn describe_unnamed_stacks(&self, notes: &[String]) -> Option<String> {
+        let conflicts = self.findings().filter_map(|it| it.conflict.as_ref());
+        let stacks: BTreeSet<_> = conflicts.flat_map(|it| it.consumer_stacks()).collect();
+        let shown = self.text.title.clone() + &notes.concat();
+        let is_unnamed = |stack: &StackId| !shown.contains(&quote(stack.name()));
+        (stacks.iter().any(is_unnamed))
+            .then(|| format!("this affects {}", describe_stacks_up_to(MAX_NAMES, &stacks)))
     }
 
     /// Returns the title if the problem is more serious than a plain duplicate. Editors display it
@@ -208,8 +220,8 @@ impl<'a> Problem<'a> {
         (stack.backend_location()? == main.location).then_some((&main.location, &block.directory))
     }
 
-    /// Replaces a stand-in with the line where the block was deleted, if the base revision shows it.
-    pub(super) fn point_at_deletion(&mut self, snapshot: &Snapshot) {
+    /// Says where the block behind a stand-in was deleted, if the base revision shows it.
+    pub(super) fn label_deletion(&mut self, snapshot: &Snapshot) {
         if let Some((stand_in, _)) = self.find_stand_in(snapshot)
             && let Some(line) = Anchor::own(self.main()).locate_deletion(snapshot)
         {
@@ -221,8 +233,7 @@ impl<'a> Problem<'a> {
             {
                 *related = RelatedLocation::new(DELETED_HERE, line.clone());
             }
-            if self.location == *stand_in {
-                self.location = line;
+            if self.location == line {
                 self.text
                     .label
                     .get_or_insert_with(|| DELETED_HERE.to_owned());

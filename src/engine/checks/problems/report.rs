@@ -9,7 +9,6 @@ use std::collections::HashMap;
 use std::ptr;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_language::eval::Location;
 use rayon::prelude::*;
 
 use super::Problem;
@@ -69,30 +68,33 @@ impl<'a> ReportProblems<'a> {
         // Keep findings without an `Impact` separate, because a summary would omit them.
         let key = |group: &FindingGroup| {
             Some((
-                self.find_cause(group.main)?.0,
+                self.find_cause(group.main)?,
                 group.main.causes.impact.is_some(),
             ))
         };
         for (first, others) in group_by_key(&groups, key) {
             let mut problem = self.join([first].into_iter().chain(others).cloned().collect());
+            problem.name_stack(self.snapshot);
             problem.add_users_of_move(&users_of_moves);
-            problem.point_at_deletion(self.snapshot);
+            problem.label_deletion(self.snapshot);
             problem.offer_acceptance(self.snapshot);
             problems.push(problem);
         }
         problems
     }
 
-    /// Returns where to show a finding in formats that list findings individually: at the edited
-    /// line if there is one, otherwise at its cause or its own location.
+    /// Returns where every format shows a finding: at the edit that causes it if there is one,
+    /// otherwise at its first module call or its own location.
     pub fn anchor(&self, finding: &'a Finding) -> Anchor<'a> {
-        match self.causes.get(&id(finding)) {
-            Some(cause) if cause.is_edited => Anchor {
+        let anchor = match (self.edits.get(&id(finding)), self.causes.get(&id(finding))) {
+            (Some(edit), _) => edit.clone(),
+            (None, Some(cause)) => Anchor {
                 location: cause.line.clone(),
                 ..cause.anchor.clone()
             },
-            _ => self.anchor_of_cause(finding),
-        }
+            (None, None) => self.list_callers(finding).swap_remove(0),
+        };
+        anchor.avoid_stand_in(self.snapshot)
     }
 
     /// Lists the additional locations of a problem that no change explains, such as the other sides
@@ -106,53 +108,38 @@ impl<'a> ReportProblems<'a> {
             .findings()
             .flat_map(|side| self.list_callers(side))
             .skip(1)
+            .map(|anchor| anchor.avoid_stand_in(self.snapshot))
             .collect()
     }
 
     fn join(&self, mut parts: Vec<FindingGroup<'a>>) -> Problem<'a> {
         parts.sort_by_key(|part| Reverse((part.main.severity, part.main.harm())));
         let main = parts[0].main;
-        let Some((key, line)) = self.find_cause(main) else {
-            let edit = self.edits.get(&id(main)).cloned();
-            return Problem::at(
-                edit.unwrap_or_else(|| self.list_callers(main).swap_remove(0)),
-                parts,
-            );
+        let Some(key) = self.find_cause(main) else {
+            return Problem::at(self.anchor(main), parts);
         };
         let anchors: Vec<_> = parts
             .iter()
             .flat_map(FindingGroup::findings)
-            .filter(|finding| self.find_cause(finding).is_some_and(|(own, _)| own == key))
+            .filter(|finding| self.find_cause(finding).as_ref() == Some(&key))
             .map(|finding| match self.edits.get(&id(finding)) {
                 Some(edit) => edit.clone(),
-                None => self.anchor_of_cause(finding),
+                None => self.causes[&id(finding)].anchor.clone(),
             })
             .collect();
         let mut problem = Problem::for_cause(anchors, parts);
-        problem.location = line.clone();
-        problem.name_stack(self.snapshot);
+        problem.location = self.anchor(main).location;
         problem
     }
 
-    /// Returns the grouping key and the line of the change that causes a finding.
-    fn find_cause(&self, finding: &Finding) -> Option<(CauseKey<'a>, &Location)> {
+    /// Returns the grouping key of the change that causes a finding.
+    fn find_cause(&self, finding: &Finding) -> Option<CauseKey<'a>> {
         if let Some(edit) = self.edits.get(&id(finding)) {
             // Only findings with an `Impact` can be part of a summary.
             edit.impact()?;
-            return Some((
-                CauseKey::for_line(self.snapshot, &edit.location),
-                &edit.location,
-            ));
+            return Some(CauseKey::for_line(self.snapshot, &edit.location));
         }
-        let cause = self.causes.get(&id(finding))?;
-        Some((cause.key.clone(), &cause.line))
-    }
-
-    fn anchor_of_cause(&self, finding: &'a Finding) -> Anchor<'a> {
-        match self.causes.get(&id(finding)) {
-            Some(cause) => cause.anchor.clone(),
-            None => Anchor::own(finding),
-        }
+        Some(self.causes.get(&id(finding))?.key.clone())
     }
 
     /// Lists the module calls that lead to a finding, preceded by its own block unless the calls

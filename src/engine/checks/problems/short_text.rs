@@ -34,8 +34,9 @@ impl Text {
     }
 
     /// Lays the message out for an editor: the title, then the cause with its worst consequence and
-    /// one caveat, then the help. Only the title is always present.
-    pub fn diagnostic_lines(&self, place: &Place) -> Vec<String> {
+    /// one caveat, then the help. Only the title is always present. If the editor can't offer the
+    /// actions that the help would name, `help_medium` makes it name our commands instead.
+    pub fn diagnostic_lines(&self, place: &Place, help_medium: Medium) -> Vec<String> {
         let (worst, _) = self.split_consequences(Medium::Editor);
         let caveat = self
             .caveats()
@@ -52,7 +53,7 @@ impl Text {
         let help = self
             .help
             .iter()
-            .map(|it| format!("help: {}", it.describe(Medium::Editor)));
+            .map(|it| format!("help: {}", it.describe(help_medium)));
         let rest = reasons
             .into_iter()
             .chain(help)

@@ -29,7 +29,7 @@ use gantrycd_plan::Action;
 use super::shared_object::{MAX_EXAMINED_ROWS, is_keeper};
 use crate::fixes::move_fix::DirectoryMove;
 use crate::model::steps::{Backend, Investigate, Revise, Step};
-use crate::model::{Finding, Help, Remedy};
+use crate::model::{Finding, Remedy};
 
 /// Why a removal may not be the user's own edit.
 enum MissingProof {
@@ -139,11 +139,11 @@ fn require_proof(snapshot: &Snapshot, finding: &mut Finding) {
         }
     } else if let Some(missing) = find_missing_proof(snapshot, finding) {
         finding.remedy = Remedy::Unproven;
-        let Some(step) = finding.text.step().cloned() else {
+        let Some(help) = finding.text.help.as_mut().filter(|it| it.step().is_some()) else {
             return;
         };
         match missing {
-            MissingProof::NoBase => finding.text.help = Some(Help::for_author(step)),
+            MissingProof::NoBase => help.limit_to_author(),
             MissingProof::InBase(base) => finding.text.set_step(Investigate::AlreadyInBase(base)),
             MissingProof::OldSubmodule(path) => {
                 finding.text.set_step(Investigate::OldSubmodule(path))

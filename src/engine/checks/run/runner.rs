@@ -39,7 +39,7 @@ use crate::evidence::state_age;
 use crate::fixes::generated_code::{add_related_unit, move_to_written_text};
 use crate::model::stack_findings::{MergedFindings, Reporter};
 use crate::model::{Check, CheckScope, Finding, FixData, StackFindings};
-use crate::remedies::UnreadyStacks;
+use crate::remedies::{UnreadyStacks, withhold_useless_fetch};
 use crate::rules::inputs::{syntax, unreadable_file};
 use crate::rules::stacks::breaks_reader;
 
@@ -502,6 +502,7 @@ impl CheckRunner {
                     finding.text.add_caveat(generator.describe());
                 }
                 add_cause_sites(snapshot, finding);
+                withhold_useless_fetch(snapshot, finding);
             });
         findings
     }

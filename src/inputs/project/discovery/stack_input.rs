@@ -26,7 +26,7 @@ use crate::project::{
     StackDefinition,
 };
 use crate::settings::{StackScopes, Tool};
-use crate::state::RecordedRows;
+use crate::state::{RecordedRows, StateFormat};
 
 use super::tool::{StackTool, Toolchain, tool_files};
 use super::tree::{ModuleTree, NodeId, ResourceId};
@@ -118,6 +118,20 @@ impl StackInput {
     /// not yet applied.
     pub fn knows_all_rows(&self) -> bool {
         self.plan.is_some() || self.local_state().is_some() || self.is_never_applied()
+    }
+
+    /// Whether the stack's state has to be fetched, because it isn't a file in the workspace. This
+    /// includes a Terragrunt unit whose local state lives in Terragrunt's cache.
+    pub fn has_remote_state(&self) -> bool {
+        let backend = self.backend.as_deref();
+        let has_file = self
+            .state
+            .as_ref()
+            .is_some_and(|it| it.file.format != StateFormat::Inventory);
+        let is_in_cache = self.unit.as_ref().is_some_and(|unit| !unit.is_excluded)
+            && !has_file
+            && backend.is_none_or(|it| it.text("path").is_none());
+        is_in_cache || backend.is_some_and(|it| !it.is_local())
     }
 
     pub fn read_toolchain(&self) -> Toolchain {

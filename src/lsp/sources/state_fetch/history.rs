@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::end_sentence;
-use gantrycd_fetch::{FailureKind, FetchFailure, FetchOutcome, FetchSummary, Obstacle, is_remote};
+use gantrycd_fetch::{FailureKind, FetchFailure, FetchOutcome, FetchSummary, Obstacle};
 use gantrycd_inputs::project::StackId;
 use tokio::time::Instant;
 
@@ -107,7 +107,7 @@ impl FetchHistory {
             snapshot
                 .stacks
                 .get_lazy(attempt.stack)
-                .is_some_and(|stack| is_remote(stack))
+                .is_some_and(|stack| stack.has_remote_state())
         })
     }
 

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks::list_state_sources;
-use gantrycd_fetch::{PollRound, find_target, is_remote};
+use gantrycd_fetch::{PollRound, find_target};
 use gantrycd_inputs::project::StackId;
 use tokio::time::Instant;
 
@@ -118,7 +118,10 @@ async fn run_round(fetcher: &StateFetcher, root: &Arc<Path>, is_for_all: bool) {
         return;
     }
     let failed = fetcher.history(root).list_failed(snapshot);
-    let remote = snapshot.stacks.iter_lazy().filter(|stack| is_remote(stack));
+    let remote = snapshot
+        .stacks
+        .iter_lazy()
+        .filter(|stack| stack.has_remote_state());
     let mut names: BTreeSet<_> = remote.map(|stack| stack.id).chain(failed.clone()).collect();
     if !is_for_all {
         let watched = list_watched_directories(fetcher, &view);

@@ -4,7 +4,7 @@
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, describe_stacks};
-use gantrycd_fetch::{Obstacle, is_remote};
+use gantrycd_fetch::Obstacle;
 use gantrycd_inputs::project::StackId;
 use serde_json::{Value, json};
 
@@ -19,16 +19,15 @@ pub(crate) fn count_remote_stacks(snapshot: &Snapshot) -> usize {
     snapshot
         .stacks
         .iter_lazy()
-        .filter(|stack| is_remote(stack))
+        .filter(|stack| stack.has_remote_state())
         .count()
 }
 
 /// Lists the remote stacks whose cached state was found to no longer match the backend.
 pub(crate) fn list_outdated(snapshot: &Snapshot) -> Vec<StackId> {
-    let outdated = snapshot
-        .stacks
-        .iter_lazy()
-        .filter(|stack| stack.state.is_some() && stack.has_outdated_copy() && is_remote(stack));
+    let outdated = snapshot.stacks.iter_lazy().filter(|stack| {
+        stack.state.is_some() && stack.has_outdated_copy() && stack.has_remote_state()
+    });
     outdated.map(|stack| stack.id).collect()
 }
 

@@ -186,7 +186,7 @@ fn bucket_renamed_in_a_shared_module_is_reported_there_and_names_the_calling_sta
     assert_eq!(
         problems(&text),
         [format!(
-            r#"m/main.tf <resource "aws_s3_bucket" "files"> Stack `a`: {DESTROYS}"#
+            r#"m/main.tf <bucket = "${{var.name}}-data"> Stack `a`: {DESTROYS}"#
         )]
     );
 }
@@ -208,17 +208,20 @@ fn destroyed_bucket_is_reported_at_both_module_input_and_resource_if_either_coul
     // module passes the new name through `lower`. Either way, the state doesn't reveal whether the
     // user edited the call's argument or the resource's expression.
     let with_function = fixture_with_call(MARKET).replace("{var.name}", "{lower(var.name)}");
-    for (text, underlined) in [
-        (fixture_with_call(&format!("{SHOP}\nsize = 0")), "0"),
-        (with_function, "market"),
-    ] {
-        let block = r#"m/main.tf <resource "aws_s3_bucket" "files">"#;
+    let with_count = fixture_with_call(&format!("{SHOP}\nsize = 0"));
+    let (header, name) = (
+        r#"resource "aws_s3_bucket" "files""#,
+        r#"bucket = "${lower(var.name)}-files""#,
+    );
+    for (text, underlined, in_module) in
+        [(with_count, "0", header), (with_function, "market", name)]
+    {
         // The new name also replaces the bucket `logs`, which is reported after these.
         assert_eq!(
             problems(&text)[..2],
             [
                 format!("a/main.tf <{underlined}> {DESTROYS}"),
-                format!("{block} {DESTROYS}")
+                format!("m/main.tf <{in_module}> {DESTROYS}")
             ]
         );
     }

@@ -101,7 +101,9 @@ fn diagnostics(text: &str) -> Vec<Vec<String>> {
             let code = snapshot.source(path).unwrap().slice(finding.location.span);
             let severity = finding.severity.as_str();
             let place = format!("{severity} {} <{code}>", snapshot.relative(path));
-            let lines = finding.text.diagnostic_lines(&Default::default());
+            let lines = finding
+                .text
+                .diagnostic_lines(&Default::default(), checks::Medium::Editor);
             all.push([vec![place], lines].concat());
         }
     }

@@ -244,17 +244,21 @@ impl MoveRefusal {
         match self {
             Self::Resources(obstacles) => obstacles.describe(),
             Self::UnsoundState(state) => state.to_note().whole(),
-            Self::NoState(stack) => cause.then(". ").then(Command::fetch([stack.name()])),
-            Self::OtherOrigin(_) => cause.then(". ").then(Command::fetch(["--all"])),
+            Self::NoState(stack) => cause.then_fetch(". ", Command::fetch([stack.name()]), ""),
+            Self::OtherOrigin(_) => cause.then_fetch(". ", Command::fetch(["--all"]), ""),
             Self::OtherLogin(_, to) => cause
-                .then(". Declare the accounts in `gantrycd.hcl`, or ")
-                .then(Command::fetch([to.name()])),
-            Self::NoWorkspace(stack, _) => cause
-                .then(". Create it, and ")
-                .then(Command::fetch([stack.name(), "--all-workspaces"])),
-            Self::OtherEnvironment(..) => cause
-                .then(". To get state for all of them, ")
-                .then(Command::fetch(["--all", "--all-workspaces"])),
+                .then(". Declare the accounts in `gantrycd.hcl`")
+                .then_fetch(", or ", Command::fetch([to.name()]), ""),
+            Self::NoWorkspace(stack, _) => cause.then(". Create it").then_fetch(
+                ", and ",
+                Command::fetch([stack.name(), "--all-workspaces"]),
+                "",
+            ),
+            Self::OtherEnvironment(..) => cause.then_fetch(
+                ". To get state for all of them, ",
+                Command::fetch(["--all", "--all-workspaces"]),
+                "",
+            ),
             _ => cause,
         }
     }

@@ -26,9 +26,9 @@ impl Apply {
         let stacks = name_stacks(&self.stacks);
         match self.time {
             ApplyTime::Before => Phrase::from(format!(
-                "review and apply the plan for {stacks} first, and then "
+                "review and apply the plan for {stacks} first"
             ))
-            .then(Command::fetch(["--all"])),
+            .then_fetch(", and then ", Command::fetch(["--all"]), ""),
             ApplyTime::After => {
                 format!("review and apply the plan for {stacks} right after this stack").into()
             }

@@ -67,8 +67,12 @@ impl Investigate {
         match self {
             Self::WhichScope => Phrase::from(Command::fetch(["--all"]))
                 .then(" to find out from the state where each stack deploys"),
-            Self::WhichStateOwns => Phrase::from(Command::fetch(["--all"]))
-                .then(" to find out which state has the object, and then ")
+            Self::WhichStateOwns => Phrase::default()
+                .then_fetch(
+                    "",
+                    Command::fetch(["--all"]),
+                    " to find out which state has the object, and then ",
+                )
                 .then(Recipe::ChooseOwner),
             // Suggest `--all`, because a change that made one state stale has often touched other
             // stacks too.
@@ -82,7 +86,7 @@ impl Investigate {
                 let mut help =
                     Phrase::from("apply neither stack until you know whose state this is. ");
                 if !has_state {
-                    help = help.then(Command::fetch([])).then(", or ");
+                    help = help.then_fetch("", Command::fetch([]), ", or ");
                 }
                 help.then(Command::manual(codes::SHARED_STATE))
             }

@@ -15,8 +15,6 @@ use super::take_fix::describe_release;
 use super::{Investigate, Recipe, name_stacks};
 use crate::model::{Command, Phrase};
 
-const CHOOSE_VALUE: &str = "choose another value for";
-
 /// Advice to revise the edit to `target`. Only valid if the edit is the user's own and no state
 /// shows it as applied. Without a base revision to compare with, the block must have a single
 /// instance in a single stack.
@@ -131,38 +129,35 @@ impl Revise {
                 format!("if your edit hasn't been applied anywhere yet, {action}. Otherwise, ");
             return Phrase::from(help).then(Recipe::AppliedEdit);
         }
-        // A duplicate's hover only has two lines for its help.
-        let action = Phrase::by_medium(action.replacen(CHOOSE_VALUE, "change", 1), action);
-        let mut help = Phrase::from(format!("if {target} hasn't been applied yet, "))
-            .then(action)
-            .then(". ");
+        let mut help = Phrase::from(format!("if {target} hasn't been applied yet, {action}"));
         if target.is_shared {
             help = help.then(match revision {
                 Revision::Rename(_, Some(Alternative::WorkspaceName)) => {
-                    "Use a condition on `terraform.workspace`, so that the other workspaces keep \
-                     their names. "
+                    ". Use a condition on `terraform.workspace`, so that the other workspaces keep \
+                     their names"
                 }
                 Revision::CheckImport(_) => "",
-                _ => "Change only that instance, as its block is shared. ",
+                _ => ". Change only that instance, as its block is shared",
             });
         }
         match revision {
             Revision::Rename(_, Some(Alternative::IgnoreComment)) => {
-                help.then("If the duplicate is intended, add an ignore comment")
+                help.then(". If the duplicate is intended, add an ignore comment")
             }
             Revision::CheckImport(Some(Handover::RemovedBlock { stack, has_import })) => {
                 let release = describe_release(&format!("the block in {stack}"), *has_import);
                 help.then(format!(
-                    "To hand the object over instead, copy its settings, then {release}"
+                    ". To hand the object over instead, copy its settings, then {release}"
                 ))
             }
-            Revision::CheckImport(Some(Handover::Recipe(recipe))) => {
-                help.then("To hand the object over instead, ").then(*recipe)
-            }
-            _ => help
-                .then("Otherwise, ")
-                .then(Command::fetch(["--all"]))
-                .then(Phrase::by_medium(String::new(), " and check again".into())),
+            Revision::CheckImport(Some(Handover::Recipe(recipe))) => help
+                .then(". To hand the object over instead, ")
+                .then(*recipe),
+            _ => help.then_fetch(
+                ". Otherwise, ",
+                Command::fetch(["--all"]),
+                " and check again",
+            ),
         }
     }
 }
@@ -214,7 +209,7 @@ impl Revision {
                     }
                     Some(Alternative::IgnoreComment | Alternative::WorkspaceName) | None => "",
                 };
-                format!("{CHOOSE_VALUE} {name}{alternative}")
+                format!("choose another value for {name}{alternative}")
             }
             Self::MergeInto(owner) => format!(
                 "point it at the right object. If it's meant for this one, merge its settings into \

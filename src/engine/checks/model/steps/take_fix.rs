@@ -120,17 +120,7 @@ impl TakeFix {
                     (keeper.to_string(), format!("the block in {}", target.stack))
                 };
                 let release = describe_release(&target, *has_import);
-                // Keep the editor's version within two lines, or the "Quick Fix" link in VS Code's
-                // hover can't be reached without scrolling.
-                let import = if *has_import { ", its `import`" } else { "" };
-                Phrase::by_medium(
-                    format!(
-                        "merge settings into {}, then swap this block{import} and duplicated \
-                         attachments for `removed` (`destroy = false`)",
-                        keeper.trim_start_matches("stack ")
-                    ),
-                    format!("merge settings into {keeper}, then {release}"),
-                )
+                format!("merge settings into {keeper}, then {release}").into()
             }
             Self::FinishMove {
                 unmerged,

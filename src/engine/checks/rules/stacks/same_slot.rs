@@ -49,7 +49,6 @@
 //! }
 //! ```
 
-use gantrycd_base::cache::Digest;
 use gantrycd_base::text::{capitalize, quote, with_article};
 use gantrycd_claims::Harm;
 use gantrycd_identity::naming::is_name_argument;
@@ -126,14 +125,9 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
                     None,
                 ))
         }
-        _ => {
-            let mut finding = finding
-                .with_essentials(["they overwrite each other's changes"])
-                .with_step(advise_release(snapshot, cause, conflict.consumer_rows()));
-            // Each side is told to give the object up, so a report must only show one of them.
-            finding.problem_id = Some(Digest::new((used.key, used.entries())));
-            finding
-        }
+        _ => finding
+            .with_essentials(["they overwrite each other's changes"])
+            .with_step(advise_release(snapshot, cause, conflict.consumer_rows())),
     })
 }
 
