@@ -23,7 +23,7 @@ use crate::contract::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, OPT_OUT_TAG, R
 use arn::{is_account, partition_of_region};
 
 pub use arn::Arn;
-pub use parents::ParentObject;
+pub use parents::{ParentObject, is_setting_of};
 
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
     name: "aws",

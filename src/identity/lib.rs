@@ -68,7 +68,7 @@ pub mod template;
 pub use address::{
     Address, InstanceKey, Mode, ModulePath, ModuleStep, output_address, parse_output_address,
 };
-pub use aws::{Arn, EMULATOR_ACCOUNT, ParentObject};
+pub use aws::{Arn, EMULATOR_ACCOUNT, ParentObject, is_setting_of};
 pub use azurerm::normalize_azure_id;
 pub(crate) use behavior::ArgumentLookup;
 pub use behavior::{LOCATION_ARGUMENTS, OnConflict, Placement, PlacementPart, ProviderBehavior};

@@ -51,6 +51,6 @@ pub(crate) use named_blocks::NamedBlocks;
 pub(crate) use provider::{Alias, PassedProviders, passed_providers};
 pub use provider::{ProviderInstance, ProviderRef, normalize_provider_source};
 pub use refactoring::{MoveEndpoint, MovedBlock};
-pub use references::ReferencedPart;
+pub use references::{ModuleReference, ReferencedPart};
 pub(crate) use static_scope::StaticScope;
 pub use written_arguments::{ValueDistinctiveness, WrittenArguments};

@@ -12,8 +12,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_checks::steps::{Revision, Step, TakeFix, Target};
+use gantrycd_checks::steps::{Keeper, Revision, Step, TakeFix};
 use gantrycd_checks::{Finding, Fix, run, try_edits};
+use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::settings::Settings;
 
@@ -72,22 +73,36 @@ fn find_danger_in_help(snapshot: &Snapshot, finding: &Finding) -> Option<&'stati
         // Editing an `import` block is safe, because it has no effect on instances that are already
         // in the state.
         Step::Revise(revise) if matches!(revise.revision, Revision::CheckImport(_)) => None,
-        Step::Revise(revise) if count_instances(snapshot, &revise.target) > 1 => {
+        Step::Revise(revise)
+            if count_instances(
+                snapshot,
+                revise.target.stack,
+                revise.target.address.as_ref(),
+            ) > 1 =>
+        {
             // Editing the block would affect its other instances too. That advice is only accepted
             // from `check --since`, and only if it says to "change only that instance".
             let accounts_for_sharing = snapshot.revision.is_some() && revise.target.is_shared;
             (!accounts_for_sharing).then_some("edits the block of other instances")
         }
         // `Release` advises a `removed` block, which affects every instance of the resource.
-        Step::TakeFix(TakeFix::Release { target, .. }) => (count_instances(snapshot, target) > 1)
-            .then_some("removes other instances from the state"),
+        Step::TakeFix(TakeFix::Release { keeper, .. }) => {
+            let parties = finding.conflict.as_ref()?.parties();
+            let mut givers = (parties.filter_map(|it| it.row()))
+                .filter(|it| !it.stack.is_elsewhere() && *keeper != Keeper::Stack(it.stack));
+            givers
+                .any(|row| {
+                    count_instances(snapshot, row.stack, Some(snapshot.planned_address(row))) > 1
+                })
+                .then_some("removes other instances from the state")
+        }
         // No other kind of step is checked here.
         _ => None,
     }
 }
 
 /// Counts the instances, in all stacks, of the block that the advice says to edit.
-fn count_instances(snapshot: &Snapshot, target: &Target) -> usize {
+fn count_instances(snapshot: &Snapshot, stack: StackId, address: Option<&Address>) -> usize {
     // Maps each instance, as `(stack, address)`, to the location of its block.
     let mut blocks = BTreeMap::new();
     for stack in snapshot.stacks.plan_all() {
@@ -98,7 +113,7 @@ fn count_instances(snapshot: &Snapshot, target: &Target) -> usize {
             }
         }
     }
-    let target_block = blocks.get(&(target.stack, target.address.as_ref()));
+    let target_block = blocks.get(&(stack, address));
     blocks
         .values()
         .filter(|block| Some(*block) == target_block)

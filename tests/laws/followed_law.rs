@@ -15,7 +15,7 @@ use std::fs;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
 use gantrycd_checks::internals::removed_block;
-use gantrycd_checks::steps::{Add, ConsumerUpdate, MovePlace, Step, TakeFix};
+use gantrycd_checks::steps::{Add, ConsumerUpdate, Keeper, MovePlace, Step, TakeFix};
 use gantrycd_checks::{Edit as TextEdit, Finding, Problem, Severity};
 use gantrycd_claims::RowRef;
 use gantrycd_identity::Address;
@@ -97,9 +97,10 @@ fn follow_help(snapshot: &Snapshot, problem: &Problem) -> Option<Reaction> {
     let mut kept_blocks = BTreeSet::new();
     let edits = match step {
         // "Let the other stack manage it": replace the resource with a `removed` block.
-        Step::TakeFix(TakeFix::Release { target, .. }) => {
-            let address = target.address.as_ref()?;
-            let stack = snapshot.stacks.plan(target.stack);
+        Step::TakeFix(TakeFix::Release { keeper, .. }) => {
+            let row = problem.main().parties[0].row();
+            let row = row.filter(|it| *keeper != Keeper::Stack(it.stack))?;
+            let (stack, address) = (snapshot.stack(row), snapshot.planned_address(row));
             let from = format!("{}.{}", address.resource_type, address.name);
             vec![replace_block(
                 find_block(stack, address)?,

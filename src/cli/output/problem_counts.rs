@@ -34,7 +34,11 @@ impl ProblemCounts {
             return Self::default();
         }
         let objects: HashSet<_> = reported.iter().filter_map(Finding::object_key).collect();
-        findings.retain(|it| it.object_key().is_none_or(|key| !objects.contains(&key)));
+        let conflicts: HashSet<_> = reported.iter().filter_map(Finding::lack_of_owner).collect();
+        findings.retain(|it| {
+            it.object_key().is_none_or(|key| !objects.contains(&key))
+                && it.lack_of_owner().is_none_or(|it| !conflicts.contains(it))
+        });
         Self::from_groups(&FindingGroup::by_subject(snapshot, &findings))
     }
 

@@ -28,7 +28,7 @@ use gantrycd_analysis::Snapshot;
 
 use crate::fixes::keep_fix::keep_fix;
 use crate::fixes::move_fix::DirectoryMove;
-use crate::fixes::read_fix::read_fixes;
+use crate::fixes::read_fix::read_fix;
 use crate::model::{Finding, Fix, Remedy};
 
 pub use own_edit::advise_on_stale_state;
@@ -72,6 +72,6 @@ pub(crate) fn list_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
             .and_then(|found| found.draft().ok())
             .into_iter()
             .collect(),
-        Remedy::Read => read_fixes(snapshot, finding),
+        Remedy::Read => Vec::from_iter(read_fix(snapshot, &finding.location)),
     }
 }

@@ -73,6 +73,7 @@ pub use reads::readers::{
     OwnerlessReader, Reader, broken_readers, broken_reads_of, empties_object, is_broken,
     list_ownerless_readers, readers_of,
 };
+pub use reads::released::{ReleasedObject, find_released, list_released};
 pub use reads::searches::{
     endangered_searches, examine_searched_stacks, is_searched, owners_found_by, searches_of,
     single_searches, unexamined_searched_stacks,

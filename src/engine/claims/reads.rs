@@ -16,4 +16,5 @@ pub(crate) mod dependencies;
 pub(crate) mod new_readers;
 pub(crate) mod outputs;
 pub(crate) mod readers;
+pub(crate) mod released;
 pub(crate) mod searches;

@@ -1,8 +1,8 @@
 //! Finds the parent object of a *setting*, which is a resource that configures part of another
 //! object. For example, the parent of an `aws_s3_bucket_policy` is its bucket.
 //!
-//! This is only used to group findings, so that a duplicated bucket and its duplicated policy are
-//! reported together. It never affects an identity.
+//! A duplicated bucket and its duplicated policy are thus reported together, and given up together.
+//! None of this affects an identity.
 
 use std::borrow::Cow;
 
@@ -43,6 +43,23 @@ pub fn has_key(row: &'static ResourceType, key: &str) -> bool {
         IdSource::TerraformIdentity(keys) => keys.contains(key),
         source => source.name() == key,
     }
+}
+
+/// Whether a resource of type `own` configures the object of type `parent` that it refers to, as
+/// opposed to just using it.
+///
+/// Not every setting has an entry in our tables, so this also follows the provider's convention of
+/// naming a setting after its parent. The result may therefore only be used to withhold a fix.
+pub fn is_setting_of(own: &str, parent: &str) -> bool {
+    let row = ResourceType::find(own);
+    let rules = || row.keys.rules.iter().map(|id| id.rule());
+    let is_list_entry = rules().any(|rule| rule.role == OverlapRole::Child)
+        && (rules().find(|rule| rule.role == OverlapRole::Content))
+            .is_some_and(|rule| *rule.group == *parent);
+    // An object that may be in another account, like a subscription, belongs to the consumer.
+    let is_named_after = !row.has_foreign_account
+        && (own.strip_prefix(parent)).is_some_and(|rest| rest.starts_with('_'));
+    is_list_entry || is_named_after || find_parent(row).is_some_and(|(it, _)| it == parent)
 }
 
 /// An object that can have settings, identified by the name that its settings use to refer to it.

@@ -6,6 +6,7 @@
 //! the user selects it. The action is then recomputed, and rejected if the file or the fix has
 //! changed.
 
+use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher as _};
 
 use gantrycd_base::text::{Source, Span};
@@ -135,11 +136,10 @@ fn command_actions(
         let title = "Open the other stack in the browser".to_owned();
         others.push((open_command(title, &url), Some(*finding)));
     }
-    if file.session.capabilities().shows_documents
-        && let Some((problem, recipe)) =
-            selected.iter().find_map(|it| Some((it, it.text.recipe()?)))
-    {
-        advised.push((recipe_command(recipe), Some(problem.main())));
+    if file.session.capabilities().shows_documents {
+        let recipes = (selected.iter()).filter_map(|it| Some((it.text.recipe()?, it.main())));
+        let recipes = BTreeMap::from_iter(recipes).into_iter();
+        advised.extend(recipes.map(|(recipe, finding)| (recipe_command(recipe), Some(finding))));
     }
     let mut wanted = Vec::new();
     for finding in &findings {

@@ -14,6 +14,7 @@ mod brevity;
 mod defaults;
 mod deployed;
 mod destroyed_lists;
+mod duplicates;
 mod early_apply;
 mod edited_reads;
 mod edited_users;

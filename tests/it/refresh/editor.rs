@@ -132,8 +132,7 @@ fn fetched_state_updates_hovers_and_diagnostics_immediately() {
         hover.contains("Also managed by [`aws_s3_bucket.b` in stack `b`]"),
         "{hover}"
     );
-    let age = "cached less than a minute ago";
-    assert!(hover.contains(age), "{hover}");
+    assert!(!hover.contains("cached"), "{hover}");
     for file in ["a/main.tf", "b/main.tf"] {
         // The range is that of `resource "aws_s3_bucket" "b"`.
         let found = editor.diagnostics(file).to_string();

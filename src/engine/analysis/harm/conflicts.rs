@@ -54,6 +54,7 @@ fn locate_consumers(snapshot: &Snapshot, conflicts: &mut [Conflict]) {
         match &conflict.subject {
             // These consumers don't need locating here, because each has a finding of its own.
             ConflictSubject::Duplicate(_)
+            | ConflictSubject::NoOwner
             | ConflictSubject::State
             | ConflictSubject::UnfitOutputs
             | ConflictSubject::SecondMatch

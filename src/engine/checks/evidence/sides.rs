@@ -8,7 +8,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::hash::Hash;
 use std::path::Path;
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{Snapshot, locate_edit};
 use gantrycd_base::cache::Digest;
 use gantrycd_base::text::{MAX_NAMES, count_noun, describe_stacks_up_to, join_names, quote};
 use gantrycd_claims::{ConflictSubject, Harm, ObjectKey, RowOrStack};
@@ -87,15 +87,18 @@ impl<'a> FindingGroup<'a> {
                     .map(|party| party.stack)
                     .min()
                     .map(GroupKey::State),
-                ConflictSubject::Overlap(ref used) if !used.is_removal() => Some(
-                    GroupKey::Parties(finding.code, conflict.parties().collect()),
-                ),
+                ConflictSubject::Overlap(ref used) if used.is_removal() => None,
+                ConflictSubject::Overlap(_) | ConflictSubject::NoOwner => Some(GroupKey::Parties(
+                    finding.code,
+                    conflict.parties().collect(),
+                )),
                 _ => finding.object_key().map(GroupKey::Object),
             }
         };
         group_by(findings, key, |finding| {
             let revision = snapshot.revision.as_ref().zip(finding.stack());
             cause(finding).is_some_and(|it| it.is_edited)
+                || locate_edit(snapshot, &finding.location).is_some()
                 || revision.is_some_and(|(revision, stack)| revision.is_new_stack(stack))
         })
     }
@@ -173,7 +176,7 @@ enum GroupKey<'a> {
     /// A move from one stack to another. Each stack reports its own worst effect, so that is part
     /// of the key.
     Move(StackId, StackId, Option<Harm>),
-    /// Resources that compete for a slot or a list. Each has a finding about the others.
+    /// Resources that each have a finding about the others, as when they compete for a slot.
     Parties(&'static str, BTreeSet<RowOrStack>),
     Id(Digest),
 }

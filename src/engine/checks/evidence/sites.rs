@@ -40,8 +40,8 @@ pub(crate) fn add_changing_parties(
     conflict: &Conflict,
 ) {
     let has_cause = match conflict.subject {
-        // A move has a single finding for all its resources, which picks its own location.
-        ConflictSubject::Move { .. } => false,
+        // These findings pick their own location. A move has a single one for all its resources.
+        ConflictSubject::Move { .. } | ConflictSubject::NoOwner => false,
         // If no apply order is safe, the advice is about the cycle instead of one edit.
         ConflictSubject::Order(_) => finding.severity == Severity::Information,
         ConflictSubject::Duplicate(_) => conflict.harm.is_some(),

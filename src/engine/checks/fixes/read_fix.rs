@@ -12,31 +12,31 @@
 //! ```
 //!
 //! The fix also prefixes each reference to the resource with `data.`, and deletes its `import`
-//! blocks.
+//! blocks. It also gives up the duplicated resources that [configure the object](settings).
 
-use super::opt_out::has_caller_without_duplicates;
+mod settings;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{ClaimedObjects, ModuleNodeRef, Snapshot};
-use gantrycd_base::text::Span;
+use gantrycd_base::text::{Span, count_noun, quote};
 use gantrycd_claims::{ClaimIndex, ObjectKey, RowRef};
 use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_identity::{Arn, DataSourceType, IdOrigin, IdPart, InstanceKey, ResourceType};
-use gantrycd_inputs::config::{BlockRef, MergedBlock, Module, ReferencedPart};
-use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::config::{BlockRef, MergedBlock, Module, ModuleReference, ReferencedPart};
+use gantrycd_inputs::project::{StackId, StackOrigin};
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::string_literal;
-use gantrycd_plan::{IdentityAfter, argument_values};
+use gantrycd_plan::argument_values;
 
 use super::UnsoundState;
 use super::forget_fix::{
     can_forget, can_write_blocks_to, delete_block, removed_block, write_lines,
 };
+use super::opt_out::has_caller_without_duplicates;
 use crate::fixes::tag_reach::unreached_tag;
-use crate::model::{Edit, Finding, Fix};
-
-/// The maximum number of other stacks to offer as the object's owner.
-const MAX_OWNERS: usize = 5;
+use crate::model::{Edit, Fix};
+use settings::{Setting, list_other_managers, list_planned_rows, list_settings};
 
 /// The maximum number of resource instances to examine among those that manage one object.
 const MAX_EXAMINED_ROWS: usize = 64;
@@ -48,26 +48,39 @@ const LONG_FOR_EACH: usize = 200;
 /// Argument names paired with the source text of their values.
 type Arguments<'a> = Vec<(&'a str, String)>;
 
-/// Builds one fix for each other stack that manages all the objects declared by the finding's
-/// block.
-pub(crate) fn read_fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
-    if has_caller_without_duplicates(snapshot, &finding.location) {
-        return Vec::new();
+/// Builds the fix for the resource block at `location`, if another stack manages all of its objects
+/// and their settings.
+pub(crate) fn read_fix(snapshot: &Snapshot, location: &Location) -> Option<Fix> {
+    if has_caller_without_duplicates(snapshot, location) {
+        return None;
     }
-    let Some(resource) = ReadableResource::at(snapshot, &finding.location) else {
-        return Vec::new();
+    let resource = ReadableResource::at(snapshot, location)?;
+    let owners = resource.owners();
+    let owner = match Vec::from_iter(owners)[..] {
+        [] => return None,
+        [only] => only.to_string(),
+        [first, second] => format!("{first} or {}", quote(second.name())),
+        _ => "another stack".to_owned(),
     };
-    let owners = resource.owners(finding.claim_index(snapshot));
-    let Some(edits) = owners.first().and_then(|_| resource.edits()) else {
-        return Vec::new();
+    let settings = match resource.settings.len() {
+        0 => String::new(),
+        count => format!(" and {}", count_noun(count, "attached resource")),
     };
-    let fix = |owner| {
-        Fix::new(
-            format!("Replace with a data source, and keep it in {owner}"),
-            edits.clone(),
-        )
-    };
-    owners.into_iter().take(MAX_OWNERS).map(fix).collect()
+    Some(Fix::new(
+        format!("Replace with a data source, and keep it{settings} in {owner}"),
+        resource.edits()?,
+    ))
+}
+
+pub(crate) fn has_read_fix(snapshot: &Snapshot, row: RowRef) -> bool {
+    (snapshot.location(row)).is_some_and(|block| read_fix(snapshot, &block).is_some())
+}
+
+/// Whether a stack is just a state file that lies in the workspace. Nothing shows that any code
+/// still declares its objects.
+pub(crate) fn is_stray_state(snapshot: &Snapshot, stack: StackId) -> bool {
+    let stack = snapshot.stacks.get_lazy(stack);
+    stack.is_some_and(|it| matches!(it.origin, StackOrigin::StateOnly(_)))
 }
 
 /// A resource block whose type has a corresponding data source.
@@ -78,6 +91,8 @@ struct ReadableResource<'a> {
     data_source: &'static DataSourceType,
     /// The block's instances after the next apply, across all stacks.
     rows: Vec<RowRef>,
+    references: Vec<ModuleReference>,
+    settings: Vec<Setting>,
 }
 
 impl<'a> ReadableResource<'a> {
@@ -85,30 +100,42 @@ impl<'a> ReadableResource<'a> {
         let block = snapshot.block_at(location)?;
         let (_, resource_type, _) = block.resource()?;
         let data_source = ResourceType::find(resource_type).data_source.as_ref()?;
-        let mut rows = snapshot.rows_of(&block.file, block.id());
-        rows.retain(|row| snapshot.row(*row).change.identity_after != IdentityAfter::Gone);
+        let rows = list_planned_rows(snapshot, &block);
         let first = *rows.first()?;
         let stack = snapshot.stack(first);
         let id = snapshot.row(first).resource_id?;
+        let module = stack.node_module(id.module_node);
+        let references = module.references_to(&block)?;
+        let settings = list_settings(snapshot, &rows, &references)?;
         Some(Self {
             snapshot,
-            module: stack.node_module(id.module_node),
+            module,
+            references,
+            settings,
             resource: stack.resource(id),
             data_source,
             rows,
         })
     }
 
-    /// Finds the stacks that also manage every instance's object, and that the fix doesn't modify.
-    fn owners(&self, claims: &ClaimIndex) -> BTreeSet<StackId> {
+    /// Finds the stacks that also manage every instance's object and its settings, and that the fix
+    /// doesn't modify.
+    fn owners(&self) -> BTreeSet<StackId> {
         let users = self.snapshot.stacks_of(&self.resource.base().file);
-        let mut owners = self
-            .owners_of(claims, self.rows[0], &users)
-            .unwrap_or_default();
-        for row in &self.rows[1..] {
-            if !owners.is_empty() {
-                owners = &owners & &self.owners_of(claims, *row, &users).unwrap_or_default();
-            }
+        let of_objects = self.rows.iter().map(|row| {
+            let indexes = self.snapshot.claim_indexes();
+            (indexes.filter_map(|claims| self.owners_of(claims, *row, &users)))
+                .flatten()
+                .collect()
+        });
+        let settings = self.settings.iter().flat_map(|it| &it.rows);
+        let mut all =
+            of_objects.chain(settings.map(|row| list_other_managers(self.snapshot, *row)));
+        let mut owners: BTreeSet<_> = all.next().unwrap_or_default();
+        while !owners.is_empty()
+            && let Some(others) = all.next()
+        {
+            owners = &owners & &others;
         }
         // A stack with unreliable state may have given up the object, which would leave it
         // unmanaged.
@@ -148,11 +175,12 @@ impl<'a> ReadableResource<'a> {
         if own_rows.any(may_differ) {
             return None;
         }
-        // A stack doesn't manage the object if it has been deleted, or if it is only about to
-        // create an object that already exists.
+        // A stack doesn't manage the object if it has no code, or if it is only about to create an
+        // object that already exists.
         let manages = |row: &&RowRef| {
             row.stack.is_elsewhere()
                 || snapshot.stacks.lazy(row.stack).orphaned_copy().is_none()
+                    && !is_stray_state(snapshot, row.stack)
                     && (group.recorded.rows.is_empty()
                         || snapshot.row(**row).change.on_conflict.is_none())
         };
@@ -188,7 +216,7 @@ impl<'a> ReadableResource<'a> {
         let removed = removed_block(&format!("{resource_type}.{name}"));
         let text = format!("data {resource_type:?} {name:?} {{\n{body}}}\n\n{removed}");
         let mut edits = self.replace_block(&text);
-        for reference in module.references_to(block)? {
+        for reference in (self.references.iter()).filter(|it| !self.is_in_setting(&it.location)) {
             let Location { path, span } = &reference.location;
             if !has_part(self.data_source, &reference.part) || snapshot.is_symlink_or_target(path) {
                 return None;
@@ -196,11 +224,35 @@ impl<'a> ReadableResource<'a> {
             let start = Location::new(path, Span::empty_at(span.range().start));
             edits.push(Edit::new(start, "data."));
         }
+        for setting in &self.settings {
+            edits.push(self.forget_setting(&setting.block, setting.rows.len())?);
+        }
         // Terraform rejects an `import` block whose target isn't declared.
         for import in self.imports().values() {
             edits.push(delete_block(snapshot, import)?);
         }
         Some(edits)
+    }
+
+    /// Replaces a setting with a `removed` block. Returns `None` if it is in another module, has
+    /// more instances than the `known` ones, or is needed by a block that stays.
+    fn forget_setting(&self, setting: &BlockRef, known: usize) -> Option<Edit> {
+        let file = &setting.file;
+        let (mode, resource_type, name) = setting.resource()?;
+        let declared = self.module.resource(mode, resource_type, name)?;
+        let references = self.module.references_to(setting)?;
+        let is_replaceable = declared.base().file.path == file.path
+            && !declared.has_overrides()
+            && can_write_blocks_to(self.snapshot, file)
+            && self.snapshot.instance_count(setting)? == known
+            && references.iter().all(|it| self.is_in_setting(&it.location));
+        let removed = removed_block(&format!("{resource_type}.{name}"));
+        is_replaceable.then(|| write_lines(file, setting.block().span, &removed))
+    }
+
+    fn is_in_setting(&self, Location { path, span }: &Location) -> bool {
+        let mut blocks = self.settings.iter().map(|it| &it.block);
+        blocks.any(|it| it.file.path == *path && it.block().span.contains(*span))
     }
 
     /// Builds the edits that replace the block with `text`. A long `for_each` expression is left in
@@ -242,10 +294,11 @@ impl<'a> ReadableResource<'a> {
         argument.is_some_and(|it| self.module.refers_to_resource(&it.value))
     }
 
-    /// Collects the `import` blocks that target any of the block's instances.
+    /// Collects the `import` blocks that target any instance of the block or its settings.
     fn imports(&self) -> BTreeMap<Location, BlockRef> {
         let mut imports = BTreeMap::new();
-        for row in &self.rows {
+        let settings = self.settings.iter().flat_map(|it| &it.rows);
+        for row in self.rows.iter().chain(settings) {
             let address = self.snapshot.planned_address(*row);
             let blocks = self.snapshot.stack(*row).imports_of(address).into_iter();
             imports.extend(blocks.map(|block| (block.header_location(), block)));

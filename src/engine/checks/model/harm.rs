@@ -7,8 +7,8 @@
 
 use gantrycd_analysis::{Snapshot, UNFINISHED_MOVE};
 use gantrycd_claims::{
-    AffectedConsumers, ClaimIndex, ConflictSubject, Duplicate, Harm, ObjectKey, RowOrStack,
-    WaitReason,
+    AffectedConsumers, ClaimIndex, Conflict, ConflictSubject, Duplicate, Harm, ObjectKey,
+    RowOrStack, WaitReason,
 };
 use gantrycd_identity::overlap::OverlapRelation;
 use gantrycd_inputs::project::StackId;
@@ -137,6 +137,11 @@ impl Finding {
     /// problem.
     pub fn object(&self) -> Option<&ObjectKey> {
         self.conflict.as_ref()?.duplicate_key()
+    }
+
+    /// Returns the finding's conflict if it says that every stack gives an object up.
+    pub fn lack_of_owner(&self) -> Option<&Conflict> {
+        (self.conflict.as_deref()).filter(|it| it.subject == ConflictSubject::NoOwner)
     }
 
     /// Returns the first available URL of an involved resource in another repository.

@@ -12,7 +12,7 @@ use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_plan::Uncertainty;
 use serde::{Deserialize, Serialize};
 
-use super::steps::Recipe;
+use super::steps::{OTHER_BLOCKS, Recipe, describe_release};
 
 /// The title of the editor action that runs `refresh`.
 pub const FETCH_ACTION: &str = "Fetch state";
@@ -39,6 +39,10 @@ pub enum Command {
     FinishMove {
         since: Option<String>,
     },
+    /// Gives up a duplicate in the stacks that don't keep it. Only an editor has a fix for that.
+    Release {
+        has_import: bool,
+    },
     /// Opens the help page for the check with this code.
     Manual(String),
     Recipe(Recipe),
@@ -57,7 +61,7 @@ impl Command {
         Self::Manual(code.to_owned())
     }
 
-    /// Formats the command as an imperative clause, starting with "run", "use" or "see".
+    /// Formats the command as an imperative clause.
     fn describe(&self, medium: Medium) -> String {
         const TAKE_FIX: &str = "use the \"Finish the move\" quick fix";
         match (self, medium) {
@@ -79,6 +83,12 @@ impl Command {
                 )
             }
             (Self::Recipe(recipe), Medium::Report) => format!("see {recipe}"),
+            (Self::Release { .. }, Medium::Editor) => {
+                "use the quick fix in the others. Deleting the block would destroy it".to_owned()
+            }
+            (Self::Release { has_import }, Medium::Report) => {
+                describe_release(OTHER_BLOCKS, *has_import)
+            }
             (Self::FinishMove { .. }, Medium::Editor) => TAKE_FIX.to_owned(),
             (Self::FinishMove { since }, Medium::Report) => match since {
                 Some(revision) => format!(

@@ -27,7 +27,8 @@ pub use backend::{Backend, KeyEvidence};
 pub use investigate::{Investigate, Refusal};
 pub use recipe::Recipe;
 pub use revise::{Alternative, Handover, Revise, Revision, Target};
-pub use take_fix::{MovePlace, TakeFix};
+pub use take_fix::{Keeper, MovePlace, TakeFix};
+pub(crate) use take_fix::{OTHER_BLOCKS, describe_release};
 
 macro_rules! steps {
     ($($kind:ident),*) => {
@@ -40,7 +41,7 @@ macro_rules! steps {
         impl Step {
             pub fn describe(&self) -> Phrase {
                 match self {
-                    $(Self::$kind(step) => step.describe().into(),)*
+                    $(Self::$kind(step) => step.describe(),)*
                 }
             }
         }

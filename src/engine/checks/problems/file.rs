@@ -20,6 +20,7 @@ use std::sync::Arc;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{Span, quote};
 use gantrycd_claims::Harm;
+use gantrycd_identity::overlap::RuleId;
 use gantrycd_language::eval::Location;
 
 use super::Problem;
@@ -153,6 +154,8 @@ enum ProblemKey<'a> {
         span: Span,
         address: &'a str,
         harm: Option<Harm>,
+        /// Tells apart several lists in one block, which each need their own help.
+        rule: Option<RuleId>,
     },
     /// References to the same output.
     Output(MarkKind, OutputBlockKey<'a>),
@@ -198,6 +201,7 @@ impl<'a> ProblemKey<'a> {
                 span: anchor.location.span,
                 address: anchor.address()?,
                 harm: finding.harm(),
+                rule: (finding.conflict.as_ref()).and_then(|it| Some(it.overlap_use()?.rule)),
             }
         } else {
             Self::Output(kind, output_block(snapshot, finding)?)

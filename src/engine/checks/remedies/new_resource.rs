@@ -6,13 +6,27 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{Snapshot, is_added_by_change};
 use gantrycd_claims::RowRef;
 use gantrycd_identity::overlap::{OverlapRole, OverlapType};
 use gantrycd_inputs::project::StackId;
+use gantrycd_plan::Action;
 
 use super::target::{are_workspaces, find_block};
 use crate::model::steps::{Alternative, Investigate, Revision, Step, Target};
+
+/// Returns the resource that the change adds to a duplicate, provided that it has yet to be created
+/// and all the others exist in the base revision.
+pub(crate) fn find_newcomer(snapshot: &Snapshot, rows: &[RowRef]) -> Option<RowRef> {
+    let mut added = rows
+        .iter()
+        .copied()
+        .filter(|row| is_added_by_change(snapshot, *row));
+    match (added.next(), added.next()) {
+        (Some(row), None) if snapshot.row(row).change.action == Action::Create => Some(row),
+        _ => None,
+    }
+}
 
 /// Suggests another name for the resource. A setting such as a bucket policy has no name of its
 /// own, so we suggest merging it into the resource in `owner` instead. `arguments` are the

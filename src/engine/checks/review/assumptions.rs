@@ -124,6 +124,7 @@ fn needs_assumed_scope(stack: &LazyStack, conflict: &Conflict) -> bool {
         | Subject::PassedValue
         | Subject::Move { .. }
         | Subject::MissingImport
+        | Subject::NoOwner
         | Subject::Order(_) => {
             // The assumption about unknown values already covers the account.
             let needs_scope = |it: &AffectedConsumer| {

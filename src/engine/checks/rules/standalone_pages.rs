@@ -32,6 +32,7 @@ const GUIDES: &[(&str, &str)] = guides![
 
 /// The sections that a finding's help or another recipe refers to, by guide.
 const SECTIONS: &[(&str, &[&str])] = &[
+    ("end-a-duplicate", &["If no stack keeps it"]),
     (
         "next-apply",
         &["Keep an object by hand", "If the edit may be applied"],

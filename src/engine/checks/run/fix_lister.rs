@@ -116,9 +116,12 @@ impl<'a> FixLister<'a> {
             fixes.extend(self.fixes(finding));
         }
         redirect_edits(snapshot, &mut fixes, path);
-        if matches!(anchor.role, Role::Cause(_)) && !finding.lacks_block(snapshot) {
-            // When offered at a module call, a fix that only edits the resource's file would
-            // silently change a module that other stacks use.
+        // When offered at a module call, a fix that only edits the resource's file would change a
+        // module that other stacks use. A duplicate has no other fixes, and their titles say so.
+        if matches!(anchor.role, Role::Cause(_))
+            && !finding.lacks_block(snapshot)
+            && (finding.object().is_none() || finding.is_loss_of_shared_object())
+        {
             fixes.retain(|fix| fix.edits.iter().any(|edit| edit.location.path == *path));
         }
         fixes

@@ -3,6 +3,8 @@
 //!
 //! What is true of nearly every resource, such as where its ID was read from, is left to `explain`.
 
+use std::time::{Duration, SystemTime};
+
 use gantrycd_base::text::{MAX_NAMES, capitalize};
 use gantrycd_checks::{describe_malformed_realm, unreached_tag};
 use gantrycd_claims::RowRef;
@@ -10,7 +12,8 @@ use gantrycd_identity::{
     Declaration, IdOrigin, Identity, Mode, NoIdentity, ProviderRules, Section, TagScheme,
 };
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
-use gantrycd_inputs::project::{ResourceId, StackId};
+use gantrycd_inputs::project::{ResourceId, StackDefinition, StackId};
+use gantrycd_inputs::settings::StateSettings;
 use gantrycd_plan::overlap_uses_of_row;
 
 use super::HoverPrinter;
@@ -119,8 +122,11 @@ impl HoverPrinter<'_> {
         };
         let mut lines = vec![heading];
         if let Some(record) = record {
-            let age = describe_state_age(self.snapshot.stack(at), Some(&self.states));
-            lines[0].extend(age.strip_prefix(", ").map(|age| format!(" (state {age})")));
+            let stack = self.snapshot.stack(at);
+            if is_worth_dating(stack, &self.states) {
+                let age = describe_state_age(stack, Some(&self.states));
+                lines[0].extend(age.strip_prefix(", ").map(|age| format!(" (state {age})")));
+            }
             lines.extend(self.describe_unreached_tag(at));
             if record.row.deposed.is_some() {
                 lines.push("This object is deposed, so the next apply destroys it".to_owned());
@@ -276,4 +282,13 @@ fn describe_planned(report: &ResourceReport, planned: IdentityStatus) -> Option<
 fn describe_endpoint(report: &EndpointReport, resource_type: &str) -> String {
     let noun = ProviderRules::for_type(resource_type).behavior.scope_noun();
     format!("Target {noun}: {}", report.describe(Markup::Markdown))
+}
+
+/// Whether a stack's cached state is old enough for the hover to say so.
+fn is_worth_dating(stack: &StackDefinition, settings: &StateSettings) -> bool {
+    const ONE_DAY: Duration = Duration::from_secs(24 * 60 * 60);
+    let cached_at = stack.state.as_ref().and_then(|it| it.file.cached_at);
+    cached_at.is_some_and(|time| time.elapsed().is_ok_and(|age| age >= ONE_DAY))
+        || stack.has_outdated_copy()
+        || settings.is_old(stack, SystemTime::now()).is_some()
 }

@@ -162,14 +162,14 @@ fn findings_for_several_imports_into_one_module_share_a_single_help_message() {
 }
 
 #[test]
-fn duplicate_in_a_shared_module_warns_that_other_stacks_use_the_same_block() {
+fn duplicate_in_a_shared_module_advises_changing_the_call() {
     let repository = Repository::new(&[("a", MODULE_CALL), ("b", MODULE_CALL)]);
     repository.write("modules/m/main.tf", TOPIC);
     let report = repository.run("check").out;
     for expected in [
         "This topic is also created by",
         "if the settings differ, the apply fails instead",
-        "shares its block with other instances or stacks",
+        "pass another name in that call",
     ] {
         assert!(report.contains(expected), "{report}");
     }

@@ -305,8 +305,8 @@ fn resource_in_two_states_advises_removing_it_from_the_newly_added_stack() {
         repository.import_state(copy, &[("aws_dynamodb_table.jobs", attributes)]);
         assert_contains_but_not(
             &repository.run("check --since=HEAD").out,
-            &format!("replace the block in stack `{copy}`"),
-            "replace the block in stack `a`",
+            "keep it in stack `a`",
+            &format!("keep it in stack `{copy}`"),
         );
     }
 }

@@ -41,6 +41,7 @@ fn every_procedure_that_help_text_refers_to_has_its_own_manual_page() {
     use Recipe::*;
     for recipe in [
         ChooseOwner,
+        NoOwner,
         OneInstance,
         SharedModule,
         Workspaces,

@@ -10,6 +10,7 @@ use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
 use serde::{Deserialize, Serialize};
 
 use super::{Recipe, Target, name_stacks};
+use crate::model::Phrase;
 
 /// The advice for stacks that would each have to wait for the other's apply.
 pub const SPLIT_THE_CHANGE: &str = "make two changes: first add the new objects and outputs \
@@ -23,6 +24,8 @@ pub enum Add {
         key: String,
     },
     Realms,
+    /// Declare an object again that every stack has given up.
+    Owner,
     IgnoreComment {
         is_emulated: bool,
         is_at_call: bool,
@@ -91,8 +94,8 @@ pub enum ConsumerUpdate {
 }
 
 impl Add {
-    pub(super) fn describe(&self) -> String {
-        match self {
+    pub(super) fn describe(&self) -> Phrase {
+        let words = match self {
             Self::IdentityTags { noun, key } => {
                 format!("if the objects differ, give each {noun} its own value of `{key}`")
             }
@@ -100,6 +103,11 @@ impl Add {
                 "if they are separate objects, give them different realms. If not, see {}",
                 Recipe::ChooseOwner
             ),
+            Self::Owner => {
+                let help = "before you apply, restore the resource in place of the `removed` block \
+                            in one stack. ";
+                return Phrase::from(help).then(Recipe::NoOwner);
+            }
             Self::IgnoreComment {
                 is_emulated,
                 is_at_call,
@@ -173,7 +181,8 @@ impl Add {
             }
             Self::SplitChange => SPLIT_THE_CHANGE.to_owned(),
             Self::Update(consumers, update) => update.describe(&name_stacks(consumers)),
-        }
+        };
+        words.into()
     }
 }
 

@@ -7,7 +7,7 @@
 use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};
 
-use super::{Recipe, Target, name_stacks};
+use super::{Keeper, Recipe, Target, name_stacks};
 use crate::model::{Command, Phrase, codes};
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -33,6 +33,13 @@ pub enum Investigate {
     NotYourResource(Target),
     /// Editing the block would also affect other instances or stacks.
     SharedBlock(Target, Recipe),
+    /// A new resource needs another name, but its module has other callers.
+    SharedModule,
+    /// One stack should keep an object, but a `removed` block would affect other instances or module
+    /// callers too.
+    SharedRelease(Keeper, Recipe),
+    /// This stack is only a state file, so it can neither keep an object nor give it up.
+    StrayState(StackId),
     /// Reverting may be destructive, because the edit may already be applied. `applied_in` is a
     /// stack whose state shows that it has been.
     MayBeApplied {
@@ -114,6 +121,19 @@ impl Investigate {
                  affects them too. "
             ))
             .then(*recipe),
+            Self::SharedModule => Phrase::from(
+                "if a module call hasn't been applied yet, pass another name in that call. ",
+            )
+            .then(Recipe::NewInstance),
+            Self::SharedRelease(keeper, recipe) => Phrase::from(format!(
+                "keep it in {keeper}. Its block is shared, so to give it up in the others, "
+            ))
+            .then(*recipe),
+            Self::StrayState(stack) => Phrase::from(format!(
+                "{stack} is a state file without code. If nothing applies it any more, move the \
+                 file out of the workspace. Otherwise, "
+            ))
+            .then(Recipe::ChooseOwner),
             Self::MayBeApplied { stack, applied_in } => {
                 let evidence = match applied_in {
                     Some(other) => format!("{other} has already applied this edit"),

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Recipe {
     ChooseOwner,
+    NoOwner,
     OneInstance,
     SharedModule,
     Workspaces,
@@ -28,6 +29,7 @@ impl Recipe {
     pub fn name(self) -> &'static str {
         match self {
             Self::ChooseOwner => "choose-the-owner",
+            Self::NoOwner => "if-no-stack-keeps-it",
             Self::OneInstance => "one-instance-of-a-block",
             Self::SharedModule => "inside-a-shared-module",
             Self::Workspaces => "between-workspaces",

@@ -112,6 +112,9 @@ impl Revise {
             // Editing an `import` block leaves the other instances alone.
             Revision::CheckImport(_) => return None,
             Revision::Rename(_, Some(Alternative::WorkspaceName)) => Recipe::Workspaces,
+            Revision::Rename(..) if self.target.is_only_instance_in_module() => {
+                return self.target.is_shared.then_some(Investigate::SharedModule);
+            }
             _ if self.is_about_new_resource() => Recipe::NewInstance,
             _ => Recipe::AppliedEdit,
         };
@@ -227,6 +230,10 @@ impl Revision {
 }
 
 impl Target {
+    fn is_only_instance_in_module(&self) -> bool {
+        (self.address.as_ref()).is_some_and(|it| it.key.is_none() && !it.module.steps().is_empty())
+    }
+
     pub(crate) fn revise(self, revision: Revision) -> Revise {
         Revise {
             target: self,

@@ -10,11 +10,12 @@ use gantrycd_base::text::{describe_stacks, quote, quote_briefly};
 use gantrycd_inputs::project::StackId;
 use serde::{Deserialize, Serialize};
 
-use super::Target;
 use crate::model::{Command, Phrase};
 
 /// The setting that stops Terraform's `removed` block from destroying the object.
 const KEEP_OBJECT: &str = "`lifecycle { destroy = false }`";
+
+pub(crate) const OTHER_BLOCKS: &str = "the block in the others";
 
 /// Advice to add blocks that change a state. Only valid if the blocks work in this stack and don't
 /// affect any other instance or module caller.
@@ -39,10 +40,12 @@ pub enum TakeFix {
         /// The other stacks that need the same fix, because they share the edited code.
         other_stacks: Vec<StackId>,
     },
-    /// Remove an object from `target`'s state without destroying it, leaving `keeper` to manage it.
+    /// Leave a shared object to one of its managers, and remove it from the other states without
+    /// destroying it. Every manager gets this same advice.
     Release {
-        target: Target,
-        keeper: StackId,
+        keeper: Keeper,
+        /// Whether the other managers all have the "Replace with a data source" fix.
+        has_fix: bool,
         has_import: bool,
     },
     FinishMove {
@@ -53,6 +56,25 @@ pub enum TakeFix {
         /// that they do.
         unproven_scope: Option<String>,
     },
+}
+
+/// Which of an object's managers can keep it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Keeper {
+    AnyStack,
+    Stack(StackId),
+    /// Any of the resources, which are all in one stack.
+    AnyResource,
+}
+
+impl fmt::Display for Keeper {
+    fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
+        match self {
+            Self::AnyStack => out.write_str("one stack"),
+            Self::Stack(stack) => stack.fmt(out),
+            Self::AnyResource => out.write_str("one resource"),
+        }
+    }
 }
 
 /// Where to write a `moved` block.
@@ -109,18 +131,22 @@ impl TakeFix {
                 repeat_in(other_stacks)
             )
             .into(),
-            Self::Release {
-                target,
+            &Self::Release {
                 keeper,
+                has_fix,
                 has_import,
             } => {
-                let (keeper, target) = if *keeper == target.stack {
-                    ("the other resource".to_owned(), target.to_string())
-                } else {
-                    (keeper.to_string(), format!("the block in {}", target.stack))
+                let others = match keeper {
+                    Keeper::AnyResource => "the other",
+                    Keeper::AnyStack | Keeper::Stack(_) => OTHER_BLOCKS,
                 };
-                let release = describe_release(&target, *has_import);
-                format!("merge settings into {keeper}, then {release}").into()
+                if has_fix {
+                    Phrase::from(format!("keep it in {keeper}, and "))
+                        .then(Command::Release { has_import })
+                } else {
+                    let release = describe_release(others, has_import);
+                    format!("merge its settings into {keeper}, and {release}").into()
+                }
             }
             Self::FinishMove {
                 unmerged,
@@ -146,7 +172,7 @@ impl TakeFix {
 }
 
 /// Describes how to give up an object. Terraform rejects an `import` block whose resource is gone.
-pub(super) fn describe_release(block: &str, has_import: bool) -> String {
+pub(crate) fn describe_release(block: &str, has_import: bool) -> String {
     let import = if has_import {
         "its `import` block and "
     } else {

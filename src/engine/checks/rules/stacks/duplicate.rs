@@ -15,9 +15,11 @@
 //! that points to the others, no matter how many instances and stacks share the block.
 
 pub(super) mod ignored_loss;
+pub(super) mod no_owner;
 pub(crate) mod realm_advice;
 mod wording;
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_analysis::{ClaimedObjects, Snapshot};
@@ -35,11 +37,13 @@ use super::harm_wording::describe_change;
 use crate::evidence::calls::locate_claim;
 use crate::fixes::ignore_fixes;
 use crate::fixes::opt_out::has_caller_without_duplicates;
+use crate::model::steps::Step;
 use crate::model::{Check, Command, Finding, Fix, Phrase, RelatedLocation, limit_related};
 use crate::remedies::kept_object::offer_to_keep;
-use crate::remedies::shared_object::offer_to_read;
+use crate::remedies::new_resource::find_newcomer;
+use crate::remedies::shared_object::{advise_release, offer_to_read};
 use realm_advice::RealmAdvice;
-use wording::{DuplicateWording, NamedRows, find_newcomer, find_owners};
+use wording::{DuplicateWording, NamedRows, find_owners};
 
 /// The phrases that differ between the duplicate checks.
 pub struct DuplicateTexts {
@@ -94,7 +98,10 @@ fn report_group(
     check: &Check,
     texts: &DuplicateTexts,
 ) -> Vec<Finding> {
-    if is_reported_in_planned_realm(snapshot, group) || is_listed_setting(index, group) {
+    if is_reported_in_planned_realm(snapshot, group)
+        || is_listed_setting(index, group)
+        || group.is_resolved() && no_owner::has_no_owner(snapshot, &group.key)
+    {
         return Vec::new();
     }
 
@@ -111,6 +118,7 @@ fn report_group(
     let claimants = NamedRows::new(rows);
     let owners = find_owners(snapshot, group);
     let newcomer = find_newcomer(snapshot, rows);
+    let release = LazyCell::new(|| advise_release(snapshot, rows.iter().copied()));
     let to_finding = |(location, own): (&Location, Vec<&Claim>)| {
         let claim = own[0];
         let others = || claims.iter().filter(|other| other.row != claim.row);
@@ -144,6 +152,7 @@ fn report_group(
             claimants: &claimants,
             owners: &owners,
             newcomer,
+            release: &|| Step::clone(&release),
             realm_advice: realm_advice.as_ref(),
         };
         let mut finding = wording

@@ -35,7 +35,8 @@
 //! Otherwise, [keep the resource in one stack](../guide/end-a-duplicate.md), replace it in the
 //! other with the code below, and apply. Without the `removed` block, that apply would destroy the
 //! bucket. Treat attached resources such as policies the same way.
-//! [Single instances and shared modules](../guide/special-duplicates.md) need different steps.
+//! [Single instances and shared modules](../guide/special-duplicates.md) need different steps. If every
+//! stack gives the object up, you get [a warning](../guide/end-a-duplicate.md#if-no-stack-keeps-it).
 //!
 //! ```hcl
 //! #- live/legacy/main.tf
@@ -69,6 +70,7 @@ pub(crate) const CHECK: Check = Check {
     scope: CheckScope::Several(&[
         CheckScope::Conflicts(check),
         CheckScope::Conflicts(duplicate::ignored_loss::check_across_stacks),
+        CheckScope::Workspace(duplicate::no_owner::check),
     ]),
     fixes,
 };
@@ -87,6 +89,9 @@ fn check(snapshot: &Snapshot, conflicts: &[Conflict]) -> Vec<Finding> {
 }
 
 fn fixes(snapshot: &Snapshot, finding: &Finding) -> Vec<Fix> {
+    if finding.lack_of_owner().is_some() {
+        return fixes::conflict_fixes(snapshot, finding);
+    }
     duplicate::fixes(snapshot, finding, || {
         let mut fixes = fixes::ignore_fixes(snapshot, finding);
         fixes.extend(tag_fix::own_realm_fix(snapshot, finding));

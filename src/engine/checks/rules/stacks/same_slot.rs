@@ -50,7 +50,7 @@
 //! ```
 
 use gantrycd_base::text::{capitalize, quote, with_article};
-use gantrycd_claims::Harm;
+use gantrycd_claims::{Harm, RowOrStack};
 use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
 use gantrycd_plan::Action;
@@ -63,7 +63,7 @@ use crate::fixes::conflict_fixes;
 use crate::model::steps::{Revision, Target};
 use crate::model::{Check, CheckScope, Finding, Severity, codes};
 use crate::remedies::kept_object::advise_on_loss;
-use crate::remedies::new_resource::advise_on_new_resource;
+use crate::remedies::new_resource::{advise_on_new_resource, find_newcomer};
 use crate::remedies::shared_object::{advise_on_import, advise_release};
 
 pub(crate) const CHECK: Check = Check {
@@ -103,6 +103,7 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         ..
     } = wording;
     let other = conflict.consumer_rows().next()?;
+    let rows = || conflict.parties().filter_map(RowOrStack::row);
     Some(match used.action {
         Action::Destroy => wording
             .with_removal(finding)
@@ -110,6 +111,10 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
         Action::Import => finding.with_step(advise_on_import(snapshot, cause, other)),
         Action::Create => {
             let arguments = used.rule().naming_arguments();
+            let (new, owner) = match find_newcomer(snapshot, &Vec::from_iter(rows())) {
+                Some(new) if new != cause => (new, cause),
+                _ => (cause, other),
+            };
             let doubt =
                 doubt_failure(snapshot, conflict).filter(|_| !wording.has_recorded_consumer());
             finding
@@ -119,15 +124,15 @@ fn finding(wording: &OverlapWording) -> Option<Finding> {
                 )
                 .with_step(advise_on_new_resource(
                     snapshot,
-                    cause,
+                    new,
                     arguments,
-                    other.stack,
+                    owner.stack,
                     None,
                 ))
         }
         _ => finding
             .with_essentials(["they overwrite each other's changes"])
-            .with_step(advise_release(snapshot, cause, conflict.consumer_rows())),
+            .with_step(advise_release(snapshot, rows())),
     })
 }
 

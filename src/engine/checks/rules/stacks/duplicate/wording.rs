@@ -9,7 +9,7 @@
 //! If the resources may really be separate objects, the advice can suggest a *realm*: a tag value
 //! that tells apart objects with equal IDs, such as those on different emulators.
 
-use gantrycd_analysis::{ClaimedObjects, Snapshot, is_added_by_change};
+use gantrycd_analysis::{ClaimedObjects, Snapshot};
 use gantrycd_base::text::{
     capitalize, describe_counted_stacks, join_briefly, quote, quote_briefly, with_article,
 };
@@ -26,7 +26,7 @@ use crate::model::steps::{Add, Alternative, Investigate, Recipe, Step};
 use crate::model::{Check, Finding, NoteVisibility, Severity};
 use crate::remedies::kept_object::advise_on_loss;
 use crate::remedies::new_resource::advise_on_new_resource;
-use crate::remedies::shared_object::{advise_on_import, advise_release};
+use crate::remedies::shared_object::advise_on_import;
 use crate::rules::stacks::harm_wording::{
     FAILS_IF_DIFFERENT, describe_change, describe_double_creation, doubt_failure, name_object,
 };
@@ -46,8 +46,10 @@ pub(super) struct DuplicateWording<'a> {
     pub(super) claimants: &'a NamedRows<'a>,
     /// The resources that already manage or are importing the object. See [`find_owners`].
     pub(super) owners: &'a [RowRef],
-    /// The one resource that the change adds to the duplicate. See [`find_newcomer`].
+    /// The one resource that the change adds to the duplicate.
     pub(super) newcomer: Option<RowRef>,
+    /// Returns the advice to leave the object to one stack, which is the same for all of them.
+    pub(super) release: &'a dyn Fn() -> Step,
     pub(super) realm_advice: Option<&'a RealmAdvice>,
 }
 
@@ -83,19 +85,6 @@ pub(super) fn find_owners(snapshot: &Snapshot, group: &Duplicate) -> Vec<RowRef>
     owners.retain(|row| row.stack.is_elsewhere() || has_object(row));
     owners.sort_by_key(|row| !row.stack.is_elsewhere());
     owners
-}
-
-/// Returns the resource that the change adds to a duplicate, provided that it has yet to be created
-/// and all the others exist in the base revision.
-pub(super) fn find_newcomer(snapshot: &Snapshot, rows: &[RowRef]) -> Option<RowRef> {
-    let mut added = rows
-        .iter()
-        .copied()
-        .filter(|row| is_added_by_change(snapshot, *row));
-    match (added.next(), added.next()) {
-        (Some(row), None) if snapshot.row(row).change.action == Action::Create => Some(row),
-        _ => None,
-    }
 }
 
 impl DuplicateWording<'_> {
@@ -282,17 +271,13 @@ impl DuplicateWording<'_> {
     /// overwrite its settings.
     fn advise(&self) -> Step {
         let rows = self.claimants.rows.iter().copied();
-        let mut candidates = self
-            .newcomer
-            .into_iter()
-            .chain([self.row])
-            .chain(rows.clone());
+        let mut candidates = self.newcomer.into_iter().chain([self.row]).chain(rows);
         let is_new = |row: &RowRef| {
             !row.stack.is_elsewhere() && self.snapshot.row(*row).change.action == Action::Create
         };
         match candidates.find(is_new) {
             Some(new) => self.advise_on_new(new, None),
-            None => advise_release(self.snapshot, self.row, rows),
+            None => (self.release)(),
         }
     }
 

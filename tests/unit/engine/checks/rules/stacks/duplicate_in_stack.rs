@@ -15,7 +15,7 @@ fn one_object_at_two_addresses_is_reported_at_both() {
     check(indoc! {r#"
         #- a/main.tf
         resource "aws_iam_policy" "one" {}
-        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_iam_policy.one` in stack `a` is the same object as `aws_iam_policy.two[0]` in stack `a`: `arn:aws:iam::111122223333:policy/p` (`aws_iam_policy`, no realm). Note: destroying either resource destroys the object for both. Help: merge settings into the other resource
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_iam_policy.one` in stack `a` is the same object as `aws_iam_policy.two[0]` in stack `a`: `arn:aws:iam::111122223333:policy/p` (`aws_iam_policy`, no realm). Note: destroying either resource destroys the object for both.
         resource "aws_iam_policy" "two" {
         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-in-stack: `aws_iam_policy.two[0]` in stack `a` is the same object as `aws_iam_policy.one` in stack `a`
           count = 2

@@ -364,7 +364,7 @@ fn removal_fix_is_offered_for_topics_with_one_identity_tag_only_if_their_arns_ar
         (
             block("\"orders\""),
             state_line("orders"),
-            "merge settings into stack",
+            "keep it in one stack",
             true,
         ),
         // The other topic has another name, whether or not it has been created.
@@ -425,4 +425,83 @@ fn removal_fix_is_offered_for_topics_with_one_identity_tag_only_if_their_arns_ar
             titles.contains("Replace with a data source") || titles.contains("Keep the object");
         assert_eq!(offers_removal, is_one_object, "{text}{titles}");
     }
+}
+
+fn offers_data_source(text: &str) -> bool {
+    (actions(text).iter()).any(|title| title.starts_with("Replace with a data source"))
+}
+
+#[test]
+fn data_source_fix_never_points_a_new_setting_at_the_other_stacks_bucket() {
+    let expiry = |body| resource("aws_s3_bucket_lifecycle_configuration.b", body);
+    let module = "module 'm' {\n  source = 'acme/m/aws'\n  bucket = aws_s3_bucket.b.id\n}\n";
+    for (other, is_offered) in [
+        (expiry("bucket = aws_s3_bucket.b.id"), false),
+        (expiry("bucket = 'shop'"), false),
+        (
+            expiry("bucket = local.id") + "locals { id = aws_s3_bucket.b.id }\n",
+            false,
+        ),
+        // No table knows this type, and the module isn't downloaded.
+        (
+            resource("aws_s3_bucket_future.b", "bucket = aws_s3_bucket.b.id"),
+            false,
+        ),
+        (module.to_owned(), false),
+        // These only use the bucket, or configure another one.
+        (
+            resource("aws_ssm_parameter.p", "value = aws_s3_bucket.b.arn"),
+            true,
+        ),
+        (expiry("bucket = 'other'"), true),
+    ] {
+        let text = with_owner(&format!("$0{}{other}", bucket("bucket = 'shop'")), VPC);
+        assert_eq!(offers_data_source(&text), is_offered, "{text}");
+    }
+}
+
+#[test]
+fn data_source_fix_gives_up_duplicated_settings_and_keeps_the_other_applied_ones() {
+    let setting = |name: &str, of| {
+        resource(
+            &format!("aws_s3_bucket_{name}.b"),
+            &format!("bucket = {of}.id"),
+        )
+    };
+    let policy = "aws_s3_bucket_policy.b .bucket=shop";
+    let main = [
+        bucket("bucket = 'shop'"),
+        setting("policy", "aws_s3_bucket.b"),
+        setting("versioning", "aws_s3_bucket.b"),
+    ];
+    let state = format!("{BUCKET}\n{policy}\naws_s3_bucket_versioning.b .bucket=shop");
+    let before = with_owner(&format!("$0{}", main.concat()), &state)
+        .replace("#- a/terraform", &format!("{policy}\n#- a/terraform"));
+    let after = [
+        format!("data 'aws_s3_bucket' 'b' {{\n  bucket = 'shop'\n}}\n\n{REMOVED}"),
+        REMOVED.replace("aws_s3_bucket.b", "aws_s3_bucket_policy.b"),
+        setting("versioning", "data.aws_s3_bucket.b"),
+    ];
+    check_action(
+        &before,
+        "Replace with a data source, and keep it and 1 attached resource in stack `owner`",
+        &after.concat().replace('\'', "\""),
+    );
+}
+
+#[test]
+fn data_source_fix_never_hands_an_object_to_a_stray_state_file() {
+    let text = formatdoc! {r#"
+        #- a/main.tf
+        $0resource "aws_s3_bucket" "b" {{ bucket = "shop" }}
+        #- a/terraform.tfstate
+        {BUCKET}
+        #- a/old.tfstate
+        {BUCKET}
+    "#};
+    assert_eq!(
+        run_check(&Fixture::new(&text).snapshot(), "duplicate-identity").len(),
+        1
+    );
+    assert!(!offers_data_source(&text));
 }

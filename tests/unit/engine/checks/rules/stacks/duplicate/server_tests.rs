@@ -317,7 +317,7 @@ fn help_suggests_realm_tags_instead_of_merging_if_the_buckets_may_be_on_separate
         let help = if may_differ {
             "Help: if they are separate objects, give them different realms"
         } else {
-            "Help: merge settings into stack"
+            "Help: keep it in one stack"
         };
         for finding in duplicates {
             assert!(finding.message().contains(help), "{}", finding.message());
