@@ -64,7 +64,7 @@ pub use revision::retirements::list_retirements;
 pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::unchecked_edits::{EditEffect, EditObstacle, UncheckedEdit};
 pub use revision::{AbsorbedStack, OlderSnapshot, find_absorbed_stacks, list_assumed_defaults};
-pub use scopes::has_same_login;
+pub use scopes::{has_same_login, has_several_scopes};
 pub use snapshot::added_comments::is_comment_added;
 pub use snapshot::bases::{BaseRevision, BaseRevisions};
 pub use snapshot::diff::SnapshotDiff;

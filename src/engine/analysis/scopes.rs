@@ -45,6 +45,18 @@ pub fn has_same_login(
     other.logins().is_empty() || candidates.any(|login| login.digest == own.digest)
 }
 
+/// Whether state or settings show that the credentials of the provider configuration `key` in
+/// `stack` lead to different scopes in different stacks.
+pub fn has_several_scopes(stacks: &Stacks, stack: &LazyStack, key: &ScopeKey) -> bool {
+    let own = stack.logins().iter().find(|login| login.key == *key);
+    let scopes = stacks.iter_lazy().flat_map(|other| {
+        list_logins(other, key.provider())
+            .filter(|login| own.is_some_and(|own| own.digest == login.digest))
+            .filter_map(|login| Scope::find_known(other, &login.key))
+    });
+    !is_consistent(&scopes.collect())
+}
+
 /// Whether two stacks may manage resources of a type in the same scope. A different profile or role
 /// usually means a different account.
 pub(crate) fn may_share_scope(stack: &LazyStack, other: &LazyStack, resource_type: &str) -> bool {

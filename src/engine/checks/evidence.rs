@@ -10,6 +10,7 @@ pub(crate) mod calls;
 pub(crate) mod candidates;
 mod certainty;
 pub(crate) mod conflict;
+pub(crate) mod defaults;
 mod impact;
 pub(crate) mod new_edits;
 pub(crate) mod outdated_copies;

@@ -13,6 +13,7 @@
 
 mod assumptions;
 mod data_sources;
+mod default_names;
 mod existing_resources;
 mod explanations;
 mod gaps;
@@ -49,6 +50,7 @@ pub(super) use assumptions::predict_in_scope;
 pub use assumptions::{
     deciding_variables, is_default_in_use, is_value_confirmed_by_state, untagged_id,
 };
+pub use default_names::DefaultsInNames;
 pub use explanations::{declared_config, find_endpoint, planned_outcome};
 pub(super) use ids::{
     NameProof, compare_id, find_placement, has_predictable_id, on_conflict, own_placement,

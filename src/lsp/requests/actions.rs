@@ -137,7 +137,7 @@ fn command_actions(
         others.push((open_command(title, &url), Some(*finding)));
     }
     if file.session.capabilities().shows_documents {
-        let recipes = (selected.iter()).filter_map(|it| Some((it.text.recipe()?, it.main())));
+        let recipes = (selected.iter()).filter_map(|it| Some((it.recipe()?, it.main())));
         let recipes = BTreeMap::from_iter(recipes).into_iter();
         advised.extend(recipes.map(|(recipe, finding)| (recipe_command(recipe), Some(finding))));
     }

@@ -32,6 +32,7 @@ use gantrycd_plan::Uncertainty;
 
 use super::calls::add_call_sites;
 use super::certainty::{describe_assumed_link, is_assumed};
+use super::defaults::limit_to_default_names;
 use super::sites::add_changing_parties;
 use super::state_age::{format_age, published_age};
 use crate::model::{
@@ -62,6 +63,7 @@ impl Finding {
             .cap_severity_for_predicted_replacement(snapshot, conflict)
             .with_unstable_outputs(snapshot, conflict)
             .with_parties_elsewhere(snapshot, conflict);
+        limit_to_default_names(snapshot, &mut self, conflict);
         add_changing_parties(snapshot, &mut self, conflict);
         add_call_sites(snapshot, &mut self, conflict);
         self

@@ -10,7 +10,7 @@ use gantrycd_base::text::{end_sentence, quote};
 use gantrycd_language::eval::Location;
 use serde::{Deserialize, Serialize};
 
-use super::steps::{Recipe, Step, TakeFix};
+use super::steps::{Recipe, Step};
 use super::{FindingNote, Help, Medium, NoteVisibility, Phrase};
 
 /// The parts of a diagnostic message. The title is capitalized, while labels, notes and help start
@@ -74,14 +74,9 @@ impl Text {
         self.help.as_ref()?.step()
     }
 
-    /// Returns the recipe that the help refers to, or that spells out an edit to make by hand.
+    /// Returns the recipe that the help refers to, if any.
     pub fn recipe(&self) -> Option<Recipe> {
-        match self.step() {
-            Some(Step::TakeFix(TakeFix::Release { has_fix: false, .. })) => {
-                Some(Recipe::ChooseOwner)
-            }
-            _ => self.help.as_ref()?.to_phrase().recipe(),
-        }
+        self.help.as_ref()?.to_phrase().recipe()
     }
 
     pub(crate) fn set_step(&mut self, step: impl Into<Step>) {

@@ -20,7 +20,7 @@ use crate::evidence::acceptance::Acceptance;
 use crate::evidence::anchors::{Anchor, Role};
 use crate::evidence::sides::FindingGroup;
 use crate::model::causes::{ChangeVerb, Impact};
-use crate::model::steps::{Backend, Step};
+use crate::model::steps::{Add, Backend, Recipe, Step, TakeFix};
 use crate::model::{Finding, Fix, RelatedLocation, Severity, Text, codes};
 use crate::run::moved_objects::is_resolved_by_move;
 
@@ -125,6 +125,20 @@ impl<'a> Problem<'a> {
     /// above the code.
     pub fn headline(&self) -> Option<&str> {
         self.main().is_harmful().then_some(&self.text.title)
+    }
+
+    /// Returns the recipe for an editor to offer. A duplicate that has to be resolved by hand always
+    /// has one, or its first action would be the comment that merely hides it.
+    pub fn recipe(&self) -> Option<Recipe> {
+        let main = self.main();
+        let is_by_hand = match self.text.step() {
+            Some(Step::TakeFix(TakeFix::Release { has_fix, .. })) => !has_fix,
+            Some(Step::Revise(_) | Step::Add(Add::Variables)) => {
+                main.object().is_some() && main.harm().is_some()
+            }
+            _ => false,
+        };
+        (self.text.recipe()).or(is_by_hand.then_some(Recipe::ChooseOwner))
     }
 
     /// Whether the underlined code has no effect, so that editors can fade it out.

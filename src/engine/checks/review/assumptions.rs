@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use gantrycd_analysis::{Snapshot, has_newly_unread_code, list_assumed_defaults};
-use gantrycd_base::text::{describe_stacks, join_briefly, quote};
+use gantrycd_base::text::{describe_stacks, join_briefly};
 use gantrycd_claims::{
     AffectedConsumer, Ambiguity, Certainty, Confidence, Conflict, ConflictSubject, Harm,
     RowOrStack, RowRef,
@@ -27,6 +27,7 @@ use gantrycd_claims::{
 use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_plan::{Action, LazyStack};
 
+use crate::evidence::defaults::assume_defaults;
 use crate::model::causes::Causes;
 use crate::model::notes::{describe_assumed_apply, describe_assumed_scope};
 use crate::model::steps::Investigate;
@@ -65,16 +66,9 @@ fn limit_to_assumed_defaults(snapshot: &Snapshot, finding: &mut Finding) {
     let names: BTreeSet<_> = causes
         .flat_map(|party| list_assumed_defaults(snapshot, *party))
         .collect();
-    if names.is_empty() {
-        return;
+    if !names.is_empty() {
+        assume_defaults(snapshot, finding, &names);
     }
-    finding.limit_to(Certainty::Likely);
-    finding.withdraw_state_changes(snapshot);
-    let variables = names.iter().map(|name| quote(format!("var.{name}")));
-    finding.text.add_caveat(format!(
-        "this assumes that nothing overrides the default of {}",
-        join_briefly(names.len(), variables)
-    ));
 }
 
 fn limit_to_assumed_scopes(snapshot: &Snapshot, finding: &mut Finding) -> bool {

@@ -16,7 +16,7 @@ use gantrycd_claims::{HarmUncertainty, RowOrStack, WeakUse};
 use super::assumptions::limit_to_revision;
 use super::baseline::Baseline;
 use crate::evidence::sides::output_block;
-use crate::model::{Finding, codes};
+use crate::model::{Finding, Severity, codes};
 use crate::rules::is_cross_stack;
 use crate::run::CheckRunner;
 use crate::run::allow::is_accepted;
@@ -40,8 +40,8 @@ pub(super) fn compare_with_proofs(
         .any(|it| it.scopes.has_assumption());
     let mut kept = Vec::new();
     for (mut finding, is_unchanged) in found.into_iter().zip(is_unchanged) {
-        if has_assumed_scopes && finding.asks_for_scope() {
-            // This finding's advice would present an assumed scope as a fact, so drop it.
+        if has_assumed_scopes && finding.asks_for_scope() && finding.severity < Severity::Warning {
+            // This note's advice would present an assumed scope as a fact, so drop it.
             // `restore_single_stack_findings` adds the version without assumptions.
             continue;
         }

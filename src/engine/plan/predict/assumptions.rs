@@ -164,7 +164,7 @@ fn has_other_facts_with_other_value(
 /// Whether the state confirms a root variable's default. At least one name, instance, argument
 /// digest or tag must depend on the variable and agree with the default, and none may contradict
 /// it.
-fn confirms_default(evaluations: &Evaluations, stack: &Stack, variable: &str) -> bool {
+pub(super) fn confirms_default(evaluations: &Evaluations, stack: &Stack, variable: &str) -> bool {
     let inputs = evaluations.stack.input_variables.with_unknown(variable);
     let without = Evaluation::new(evaluations.tree, &inputs, evaluations.stack);
     let mut is_confirmed = false;

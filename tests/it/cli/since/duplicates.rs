@@ -89,3 +89,86 @@ fn baseline_of_a_duplicate_does_not_hide_that_both_stacks_give_it_up() {
     repository.write("b/main.tf", REMOVED);
     assert_eq!(repository.run("check --baseline=known.json").code, Some(1));
 }
+
+#[test]
+fn duplicate_that_rests_on_a_default_is_a_warning_until_the_values_are_declared() {
+    let code =
+        TOPIC.replace("= \"sales\"", "= var.name") + "variable \"name\" { default = \"sales\" }\n";
+    let repository = Repository::new(&[("a", &code), ("b", "")]);
+    repository.write("b/main.tf", &code);
+    let with_severity = |it| ["a", "b"].map(|stack| format!("{it} duplicate-identity {stack}"));
+    assert_eq!(repository.findings(""), with_severity("warning"));
+    assert_eq!(repository.new_findings(), with_severity("warning"));
+    // If the assumption is wrong, each stack has its own topic to keep.
+    assert!(
+        !repository
+            .action_titles("b/main.tf")
+            .contains("data source")
+    );
+
+    for (value, expected) in [("sales", &with_severity("error")[..]), ("other", &[])] {
+        let block =
+            |stack, value| format!("stack {stack:?} {{ variables = {{ name = {value:?} }} }}\n");
+        repository.write("gantrycd.hcl", block("a", "sales") + &block("b", value));
+        assert_eq!(repository.findings(""), expected);
+    }
+}
+
+/// Returns a repository in which the change copies stack `dev` to `preview`. Both use one profile.
+fn with_copied_stack() -> Repository {
+    let repository = Repository::new(&[("dev", TOPIC)]);
+    repository.use_profile("dev", "apps");
+    repository.commit();
+    repository.add_stack("preview", TOPIC);
+    repository.use_profile("preview", "apps");
+    repository
+}
+
+#[test]
+fn copied_stack_with_the_same_credentials_and_names_is_a_warning() {
+    let repository = with_copied_stack();
+    let warning = "warning unknown-scope preview".to_owned();
+    assert!(repository.new_findings().contains(&warning));
+
+    apply_topic(&repository, "dev");
+    assert_eq!(repository.new_findings(), [warning]);
+    let [_, diagnostics] = repository.report_and_diagnostics();
+    assert!(
+        diagnostics.contains("warning unknown-scope"),
+        "{diagnostics}"
+    );
+}
+
+#[test]
+fn copied_stack_passes_if_anything_suggests_another_account() {
+    /// Commits a third stack with the same profile and names.
+    fn add_prod(repository: &Repository) {
+        repository.add_stack("prod", TOPIC);
+        repository.use_profile("prod", "apps");
+        repository.git("add prod");
+        repository.git("commit prod --message=prod");
+    }
+    let signs: [fn(&Repository); 4] = [
+        |it| it.edit("preview/setup.tf", "apps", "preview"),
+        |it| it.edit("preview/setup.tf", "states", "preview-states"),
+        add_prod,
+        |it| {
+            add_prod(it);
+            apply_topic(it, "dev");
+            let arn = TOPIC_ARN.replace("1111", "9999");
+            it.import_state(
+                "prod",
+                &[(
+                    "aws_sns_topic.sales",
+                    json!({ "arn": arn, "name": "sales" }),
+                )],
+            );
+        },
+    ];
+    for add_sign in signs {
+        let repository = with_copied_stack();
+        add_sign(&repository);
+        let run = repository.run("check --since=HEAD");
+        assert_eq!(run.code, Some(0), "{run:?}");
+    }
+}

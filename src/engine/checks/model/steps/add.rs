@@ -37,6 +37,8 @@ pub enum Add {
         block: String,
         has_fix: bool,
     },
+    /// Declare the real values of variables whose defaults we had to assume.
+    Variables,
     /// Keep an output that consumers still read.
     OldOutput {
         name: String,
@@ -131,6 +133,10 @@ impl Add {
                 } else {
                     ":"
                 }
+            ),
+            Self::Variables => format!(
+                "declare each stack's real value with `variables` or `var_files` in \
+                 `{WORKSPACE_FILE}`"
             ),
             Self::OldOutput {
                 name,

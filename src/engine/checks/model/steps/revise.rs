@@ -8,7 +8,7 @@ use std::fmt;
 
 use gantrycd_base::text::{describe_resource, join_with};
 use gantrycd_identity::Address;
-use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::project::{StackId, WORKSPACE_FILE};
 use serde::{Deserialize, Serialize};
 
 use super::take_fix::describe_release;
@@ -77,6 +77,8 @@ pub enum Alternative {
     IgnoreComment,
     /// Derive the name from the workspace, because another workspace has the same one.
     WorkspaceName,
+    /// Declare that the stack uses another scope of this kind, such as "account".
+    OtherScope(String),
 }
 
 /// How a stack can give up an object that another one takes over.
@@ -147,6 +149,9 @@ impl Revise {
             Revision::Rename(_, Some(Alternative::IgnoreComment)) => {
                 help.then(". If the duplicate is intended, add an ignore comment")
             }
+            Revision::Rename(_, Some(Alternative::OtherScope(noun))) => help.then(format!(
+                ". If the stack uses another {noun}, set `scopes` in `{WORKSPACE_FILE}`"
+            )),
             Revision::CheckImport(Some(Handover::RemovedBlock { stack, has_import })) => {
                 let release = describe_release(&format!("the block in {stack}"), *has_import);
                 help.then(format!(
@@ -210,7 +215,7 @@ impl Revision {
                         ", or read the existing object with a data source and drop the resources \
                          that would configure it"
                     }
-                    Some(Alternative::IgnoreComment | Alternative::WorkspaceName) | None => "",
+                    _ => "",
                 };
                 format!("choose another value for {name}{alternative}")
             }

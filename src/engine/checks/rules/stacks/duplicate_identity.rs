@@ -3,6 +3,9 @@
 //! Applying either stack overwrites the other's changes. If one deletes the resource or changes the
 //! object's name, both lose the object.
 //!
+//! If an ID depends on a variable's default that no state confirms, this is only a warning, because
+//! your pipeline may pass another value. [Declare that value](../reference/settings.md#variables) to be sure.
+//!
 //! # Example
 //!
 //! This bucket is in both stacks' state:

@@ -9,7 +9,8 @@
 //! the note when other values are unknown, such as the zone of a DNS record.
 //!
 //! It is a warning if your change adds an `import` block for the name, because such a block is often
-//! left over from a copied directory.
+//! left over from a copied directory. So is a name that a new stack repeats from an older one with the
+//! same credentials, unless state, `scopes` or a separate backend bucket suggests another account.
 //!
 //! # Example
 //!
@@ -45,11 +46,13 @@
 //! }
 //! ```
 
+mod copies;
 mod name_index;
 mod typed_blocks;
 mod wording;
 
 use std::collections::BTreeMap;
+use std::convert;
 
 use gantrycd_analysis::{Snapshot, list_set_scopes};
 use gantrycd_base::cache::Digest;
@@ -82,6 +85,13 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let taken = list_set_scopes(snapshot);
     let blocks = TypedBlock::list(snapshot);
     let mut name_index = NameIndex::new(snapshot);
+    let weigh = |collision: &PossibleCollision| {
+        if copies::is_copy(snapshot, &names, collision) {
+            copies::warn
+        } else {
+            convert::identity
+        }
+    };
     let mut findings = Vec::new();
     let mut marked = BTreeMap::<StackId, Vec<&TypedBlock>>::new();
     for block in &blocks {
@@ -90,7 +100,8 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         // in the configuration.
         let finding = match find_typed_collision(snapshot, &names, block) {
             Some(collision) => {
-                Some(ScopeWording::new(snapshot, &collision, &taken).finding_at(block))
+                let finding = ScopeWording::new(snapshot, &collision, &taken).finding_at(block);
+                Some(weigh(&collision)(finding))
             }
             None => name_index.check(block, &taken),
         };
@@ -128,7 +139,8 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     collisions.sort_by_key(|collision| (collision.stack, collision.other));
     for collision in &collisions {
         let problem = identify_problem(collision, &collisions);
-        findings.extend(ScopeWording::new(snapshot, collision, &taken).findings(problem));
+        let notes = ScopeWording::new(snapshot, collision, &taken).findings(problem);
+        findings.extend(notes.into_iter().map(weigh(collision)));
     }
     findings
 }

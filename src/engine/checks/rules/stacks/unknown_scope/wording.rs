@@ -202,12 +202,12 @@ impl<'a> ScopeWording<'a> {
     }
 
     fn same_fix(&self) -> Option<Fix> {
+        let other = self.snapshot.stacks.lazy(self.collision.other);
         let scope = match self.collision.other_scope {
+            OtherScope::Known(_) if other.scopes.has_assumption() => return None,
             OtherScope::Unknown(_) => self.new_label(self.collision.other),
             OtherScope::Known(scope) => {
-                let settings = self
-                    .snapshot
-                    .settings_at(&self.snapshot.stacks.lazy(self.collision.other).directory);
+                let settings = self.snapshot.settings_at(&other.directory);
                 let label = self
                     .taken
                     .iter()

@@ -460,7 +460,8 @@ fn new_resource_that_duplicates_an_object_is_reported_before_its_first_apply() {
                     }
                 "},
             VPC,
-            fails("bucket"),
+            // A pipeline may override the default.
+            fails("bucket").replace("error", "warning"),
         ),
         (
             bucket("bucket = 'shop'"),
