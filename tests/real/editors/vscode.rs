@@ -487,32 +487,37 @@ fn the_hover_of_a_duplicate_needs_no_scrolling() {
             "#}
         };
         // Each bucket is declared in `count` stacks, since more stacks make a longer hover. The
-        // `remote` stacks have a backend but no state, and the others have a local state file.
+        // `applied` stacks have a local state file. The others have a backend, whose state is cached
+        // for `shared` and missing for `remote`.
         for (name, count) in [("applied", 2), ("shared", 3), ("remote", 3)] {
             for stack in ["api", "shop", "billing"].iter().take(count) {
-                let file = |file: &str| format!("{name}/{stack}/{file}");
-                workspace.write(&file("main.tf"), bucket(name));
+                let stack = format!("{name}/{stack}");
+                workspace.write(&format!("{stack}/main.tf"), bucket(name));
+                if name != "applied" {
+                    let backend = formatdoc! {r#"
+                        terraform {{
+                          backend "s3" {{
+                            bucket = "states"
+                            key = "{stack}"
+                          }}
+                        }}
+                    "#};
+                    workspace.write(&format!("{stack}/backend.tf"), backend);
+                }
                 // `state_json` expands this address, ARN and `bucket` attribute into a state file.
                 let resource = format!(
                     "aws_s3_bucket.{name} arn=arn:aws:s3:::acme-{name} .bucket=acme-{name}"
                 );
-                let (state, backend) = (file("terraform.tfstate"), file("backend.tf"));
-                match name {
-                    "remote" => workspace.write(
-                        &backend,
-                        formatdoc! {r#"
-                            terraform {{
-                              backend "s3" {{
-                                bucket = "states"
-                                key = "{stack}"
-                              }}
-                            }}
-                        "#},
-                    ),
-                    _ => workspace.write(
-                        &state,
-                        gantrycd_support::fixture::state_json(&state, &resource),
-                    ),
+                let state = format!("{stack}/terraform.tfstate");
+                if name != "remote" {
+                    let json = gantrycd_support::fixture::state_json(&state, &resource);
+                    workspace.write(&state, json);
+                }
+                if name == "shared" {
+                    let mut import = gantrycd_support::test_editor::server();
+                    import.current_dir(workspace.root());
+                    tools::run(import.args(["import-state", &stack, &state]));
+                    fs::remove_file(workspace.root().join(&state)).unwrap();
                 }
             }
         }

@@ -12,7 +12,7 @@ use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_plan::Uncertainty;
 use serde::{Deserialize, Serialize};
 
-use super::steps::{OTHER_BLOCKS, Recipe, describe_release};
+use super::steps::{Recipe, release_in_others};
 
 /// The title of the editor action that runs `refresh`.
 pub const FETCH_ACTION: &str = "Fetch state";
@@ -86,9 +86,7 @@ impl Command {
             (Self::Release { .. }, Medium::Editor) => {
                 "use the quick fix in the others. Deleting the block would destroy it".to_owned()
             }
-            (Self::Release { has_import }, Medium::Report) => {
-                describe_release(OTHER_BLOCKS, *has_import)
-            }
+            (Self::Release { has_import }, Medium::Report) => release_in_others(*has_import),
             (Self::FinishMove { .. }, Medium::Editor) => TAKE_FIX.to_owned(),
             (Self::FinishMove { since }, Medium::Report) => match since {
                 Some(revision) => format!(

@@ -27,8 +27,8 @@ pub use backend::{Backend, KeyEvidence};
 pub use investigate::{Investigate, Refusal};
 pub use recipe::Recipe;
 pub use revise::{Alternative, Handover, Revise, Revision, Target};
+pub(crate) use take_fix::release_in_others;
 pub use take_fix::{Keeper, MovePlace, TakeFix};
-pub(crate) use take_fix::{OTHER_BLOCKS, describe_release};
 
 macro_rules! steps {
     ($($kind:ident),*) => {

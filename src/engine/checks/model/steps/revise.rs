@@ -161,11 +161,7 @@ impl Revise {
             Revision::CheckImport(Some(Handover::Recipe(recipe))) => help
                 .then(". To hand the object over instead, ")
                 .then(*recipe),
-            _ => help.then_fetch(
-                ". Otherwise, ",
-                Command::fetch(["--all"]),
-                " and check again",
-            ),
+            _ => help.then_fetch(". Otherwise, ", Command::fetch(["--all"]), ""),
         }
     }
 }
@@ -217,7 +213,7 @@ impl Revision {
                     }
                     _ => "",
                 };
-                format!("choose another value for {name}{alternative}")
+                format!("change {name}{alternative}")
             }
             Self::MergeInto(owner) => format!(
                 "point it at the right object. If it's meant for this one, merge its settings into \

@@ -15,8 +15,6 @@ use crate::model::{Command, Phrase};
 /// The setting that stops Terraform's `removed` block from destroying the object.
 const KEEP_OBJECT: &str = "`lifecycle { destroy = false }`";
 
-pub(crate) const OTHER_BLOCKS: &str = "the block in the others";
-
 /// Advice to add blocks that change a state. Only valid if the blocks work in this stack and don't
 /// affect any other instance or module caller.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -135,19 +133,19 @@ impl TakeFix {
                 keeper,
                 has_fix,
                 has_import,
-            } => {
-                let others = match keeper {
-                    Keeper::AnyResource => "the other",
-                    Keeper::AnyStack | Keeper::Stack(_) => OTHER_BLOCKS,
-                };
-                if has_fix {
-                    Phrase::from(format!("keep it in {keeper}, and "))
-                        .then(Command::Release { has_import })
-                } else {
-                    let release = describe_release(others, has_import);
-                    format!("merge its settings into {keeper}, and {release}").into()
+            } => match keeper {
+                Keeper::AnyResource => {
+                    let release = describe_release("the other", has_import);
+                    format!("merge settings into {keeper}, then {release}").into()
                 }
-            }
+                _ if has_fix => Phrase::from(format!("keep it in {keeper}, and "))
+                    .then(Command::Release { has_import }),
+                _ => format!(
+                    "merge it into {keeper}, and {}",
+                    release_in_others(has_import)
+                )
+                .into(),
+            },
             Self::FinishMove {
                 unmerged,
                 since,
@@ -172,7 +170,7 @@ impl TakeFix {
 }
 
 /// Describes how to give up an object. Terraform rejects an `import` block whose resource is gone.
-pub(crate) fn describe_release(block: &str, has_import: bool) -> String {
+pub(super) fn describe_release(block: &str, has_import: bool) -> String {
     let import = if has_import {
         "its `import` block and "
     } else {
@@ -180,6 +178,16 @@ pub(crate) fn describe_release(block: &str, has_import: bool) -> String {
     };
     format!(
         "replace {block} (and {import}duplicated attachments) with a `removed` block that sets \
+         {KEEP_OBJECT}"
+    )
+}
+
+/// Like [`describe_release`], for all stacks but one. The help has to fit in two lines, or the
+/// "Quick Fix" link in VS Code's hover can't be reached without scrolling.
+pub(crate) fn release_in_others(has_import: bool) -> String {
+    let import = if has_import { ", its `import`" } else { "" };
+    format!(
+        "in the others swap it{import} and duplicated attachments for `removed` blocks with \
          {KEEP_OBJECT}"
     )
 }
