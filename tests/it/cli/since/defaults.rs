@@ -114,7 +114,7 @@ fn environments_detected_by_init_use_variable_defaults_to_find_duplicates() {
     repository.write("b/main.tf", TOPIC.replace(r#"= "sales""#, r#"= "shop-t2""#));
     let findings = repository.new_findings();
     assert!(
-        findings.contains(&"error duplicate-identity a@t2".to_owned()),
+        findings.contains(&"warning duplicate-identity a@t2".to_owned()),
         "{findings:?}"
     );
 }

@@ -92,9 +92,12 @@ pub(super) fn assert_same_problems(repository: &Repository, revision: &str) {
         // A diagnostic is formatted as `FILE:LINE SEVERITY CODE: MESSAGE`.
         let code = diagnostic.split([' ', ':']).nth(3).unwrap();
         let file = diagnostic.split(':').next().unwrap();
-        // Where the editor shows `unused-var-file`, the report lists the file's edit as not
-        // checked.
-        let is_listed = code == "unused-var-file" && unchecked.contains(&format!("`{file}`"));
+        // Where the editor shows one of these notes, the report lists the edit as not checked.
+        let is_listed = match code {
+            "unused-var-file" => unchecked.contains(&format!("`{file}`")),
+            "unknown-scope" => unchecked.contains("(unknown account)"),
+            _ => false,
+        };
         assert!(
             codes.contains(code) || is_listed || diagnostic.contains(" hint "),
             "{diagnostic}\n{unchecked}"

@@ -235,15 +235,16 @@ fn with_applied_table(code: &str) -> Repository {
 }
 
 #[test]
-fn copied_stack_with_an_import_block_warns_even_if_its_account_is_unknown() {
+fn copied_import_block_warns_even_if_its_account_is_unknown() {
     // The stacks only name an AWS profile, so the same table name is normally just a note. With an
     // `import` block, the copy would take the table over if the accounts do match.
     for (import, severity) in [(IMPORT, "warning"), ("", "information")] {
         let repository = with_applied_table(TABLE);
         repository.use_profile("a", "shop");
-        repository.commit();
-        repository.add_stack("copy", &format!("{TABLE}{import}"));
+        repository.add_stack("copy", "");
         repository.use_profile("copy", "shop");
+        repository.commit();
+        repository.write("copy/main.tf", format!("{TABLE}{import}"));
         repository.import_state("copy", &[]);
         let expected = format!("{severity} unknown-scope copy");
         assert_eq!(repository.new_findings(), [expected]);
