@@ -51,12 +51,8 @@ type Arguments<'a> = Vec<(&'a str, String)>;
 /// Builds the fix for the resource block at `location`, if another stack manages all of its objects
 /// and their settings.
 pub(crate) fn read_fix(snapshot: &Snapshot, location: &Location) -> Option<Fix> {
-    if has_caller_without_duplicates(snapshot, location) {
-        return None;
-    }
     let resource = ReadableResource::at(snapshot, location)?;
-    let owners = resource.owners();
-    let owner = match Vec::from_iter(owners)[..] {
+    let owner = match Vec::from_iter(resource.owners())[..] {
         [] => return None,
         [only] => only.to_string(),
         [first, second] => format!("{first} or {}", quote(second.name())),
@@ -68,12 +64,19 @@ pub(crate) fn read_fix(snapshot: &Snapshot, location: &Location) -> Option<Fix> 
     };
     Some(Fix::new(
         format!("Replace with a data source, and keep it{settings} in {owner}"),
-        resource.edits()?,
+        resource.edits(&resource.data_body()?)?,
     ))
 }
 
+/// Whether [`read_fix`] has a fix for the block of `row`. Every duplicate's help needs to know, so
+/// this avoids evaluating the block's arguments where it can.
 pub(crate) fn has_read_fix(snapshot: &Snapshot, row: RowRef) -> bool {
-    (snapshot.location(row)).is_some_and(|block| read_fix(snapshot, &block).is_some())
+    let resource = (snapshot.location(row)).and_then(|it| ReadableResource::at(snapshot, &it));
+    resource.is_some_and(|it| {
+        !it.owners().is_empty()
+            && it.edits("").is_some()
+            && (it.lookup_by_arn().is_some() || it.lookup_by_arguments().is_some())
+    })
 }
 
 /// Whether a stack is just a state file that lies in the workspace. Nothing shows that any code
@@ -97,6 +100,9 @@ struct ReadableResource<'a> {
 
 impl<'a> ReadableResource<'a> {
     fn at(snapshot: &'a Snapshot, location: &Location) -> Option<Self> {
+        if has_caller_without_duplicates(snapshot, location) {
+            return None;
+        }
         let block = snapshot.block_at(location)?;
         let (_, resource_type, _) = block.resource()?;
         let data_source = ResourceType::find(resource_type).data_source.as_ref()?;
@@ -190,9 +196,9 @@ impl<'a> ReadableResource<'a> {
         Some(owners.map(|row| row.stack).collect())
     }
 
-    /// Builds the edits that replace the block, update references to it and delete its imports.
-    /// Returns `None` if a data source can't safely replace the resource.
-    fn edits(&self) -> Option<Vec<Edit>> {
+    /// Builds the edits that replace the block with a data source that has this `body`, update
+    /// references to it and delete its imports. Returns `None` if that isn't safe.
+    fn edits(&self, body: &str) -> Option<Vec<Edit>> {
         let snapshot = self.snapshot;
         let module = self.module;
         let block = self.resource.base();
@@ -210,7 +216,6 @@ impl<'a> ReadableResource<'a> {
         {
             return None;
         }
-        let body = self.data_body()?;
         // Add the `removed` block even if the resource isn't in the cached state, since it may have
         // been applied after the last fetch.
         let removed = removed_block(&format!("{resource_type}.{name}"));
