@@ -48,11 +48,11 @@ pub(crate) fn confirm_advice(snapshot: &Snapshot, findings: Vec<(&mut Finding, b
 
 /// Keeps a finding's help from suggesting a fetch if none of its stacks has remote state.
 pub(crate) fn withhold_useless_fetch(snapshot: &Snapshot, finding: &mut Finding) {
-    let is_local = !(finding.involved_stacks())
+    let omits_fetch = !(finding.involved_stacks())
         .filter_map(|id| snapshot.stacks.get_lazy(id))
         .any(|stack| stack.has_remote_state());
     if let Some(help) = &mut finding.text.help {
-        help.is_local = is_local;
+        help.omits_fetch = omits_fetch;
     }
 }
 

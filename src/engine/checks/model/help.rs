@@ -13,8 +13,8 @@ use super::{Finding, Medium, Phrase};
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Help {
     content: Content,
-    /// Whether every stack involved keeps its state in a local file, so that fetching can't help.
-    pub(crate) is_local: bool,
+    /// Whether fetching can't help, for example because all of the stacks have local state.
+    pub(crate) omits_fetch: bool,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -30,7 +30,7 @@ impl Help {
     fn new(content: Content) -> Self {
         Self {
             content,
-            is_local: false,
+            omits_fetch: false,
         }
     }
 
@@ -73,7 +73,7 @@ impl Help {
             .then(step.describe()),
             Content::FreeForm(text) => text.clone(),
         };
-        if self.is_local {
+        if self.omits_fetch {
             phrase.without_fetch()
         } else {
             phrase

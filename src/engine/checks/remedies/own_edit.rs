@@ -64,7 +64,13 @@ impl<'a> EditEvidence<'a> {
         if let Some(Step::Revise(revise)) = finding.text.step()
             && let Some(fallback) = self.find_fallback(revise, finding, is_new)
         {
+            // If we have every state, we already know which one has the object.
+            let is_known = matches!(fallback, Investigate::NotYourResource(_))
+                && (finding.involved_stacks()).all(|it| self.snapshot.knows_all_rows(it));
             finding.text.set_step(fallback);
+            if let Some(help) = &mut finding.text.help {
+                help.omits_fetch |= is_known;
+            }
         }
         require_proof(self.snapshot, finding);
         let fetch = finding.text.step().and_then(|_| {

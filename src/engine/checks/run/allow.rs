@@ -151,11 +151,15 @@ fn is_accepted_at_other_side(snapshot: &Snapshot, finding: &Finding) -> bool {
         .any(|line| has_new_comment_beside(snapshot, &[finding.code], line))
 }
 
-/// Returns the other stack if the finding is one of a pair that describes the same move or shared
-/// state from both sides.
+/// Returns the other stack if the finding is one of a pair that describes the same move, shared
+/// state or lack of an owner from both sides.
 fn find_other_side(finding: &Finding) -> Option<StackId> {
     let conflict = finding.conflict.as_ref()?;
-    if conflict.subject != ConflictSubject::State && !finding.is_single_move() {
+    if !matches!(
+        conflict.subject,
+        ConflictSubject::State | ConflictSubject::NoOwner
+    ) && !finding.is_single_move()
+    {
         return None;
     }
     let mut others = conflict

@@ -49,7 +49,7 @@ pub enum ConflictSubject {
     Duplicate(ObjectKey),
     /// An object that the cause removes, and that the consumers manage under an ignore comment.
     IgnoredObject(ObjectKey),
-    /// An object or setting that all of its managers give up. The causes have yet to apply that.
+    /// An object or setting that all of its managers give up, or have given up.
     NoOwner,
     /// A slot (such as a unique name), list (such as a table's routes) or parent (such as a DNS
     /// zone). Holds the cause's use of it.

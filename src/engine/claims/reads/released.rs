@@ -20,24 +20,32 @@ use gantrycd_plan::{Action, OverlapUse};
 use crate::index::ClaimIndex;
 use crate::managers::ignored_managers::ignored_managers;
 use crate::managers::overlaps::{ignored_key_users, key_users};
-use crate::model::{ObjectKey, RowRef, Timing};
+use crate::model::{ObjectKey, RowOrStack, RowRef, Timing};
 use crate::reads::readers::readers_of;
 
-/// An object, or a setting that can exist only once, that every manager is about to forget.
+/// An object, or a setting that can exist only once, that no stack goes on managing.
 pub struct ReleasedObject<'a> {
     /// The object's identity, or `None` for a setting that has none.
     pub key: Option<ObjectKey>,
-    /// The resource instances that forget it, one for each state.
+    /// The resource instances that are about to forget it, one for each state.
     pub managers: Vec<RowRef>,
-    /// The data sources in other stacks that read it.
-    pub readers: Vec<(StackId, &'a Address)>,
+    /// The resource instances that would create it, although their state says that they only read it.
+    pub creators: Vec<RowRef>,
+    /// The data sources that read it.
+    pub readers: Vec<(RowOrStack, &'a Address)>,
 }
 
-pub fn list_released(claims: &ClaimIndex) -> Vec<ReleasedObject<'_>> {
+/// Lists the objects that all of their managers forget. For the `former` stacks, it also lists those
+/// that have no manager left and are read by a data source that satisfies `was_resource`.
+pub fn list_released(
+    claims: &ClaimIndex,
+    former: impl Iterator<Item = StackId>,
+    was_resource: impl Fn(StackId, &Address) -> bool,
+) -> Vec<ReleasedObject<'_>> {
     let mut objects = BTreeSet::new();
     let mut slots = BTreeSet::new();
     for facts in claims.all_facts() {
-        let leaving = (facts.objects).select(|key| {
+        let leaving = facts.objects.select(|key| {
             !key.is_reader && !key.removes_object && key.timing == Timing::UntilApply
         });
         objects.extend(leaving.map(|object| object.key()));
@@ -48,6 +56,14 @@ pub fn list_released(claims: &ClaimIndex) -> Vec<ReleasedObject<'_>> {
         });
         slots.extend(forgotten.map(|used| used.key));
     }
+    for stack in former.filter(|stack| claims.has_stack(*stack)) {
+        let reads = claims.facts(stack).objects.select(|key| key.is_reader);
+        objects.extend(
+            reads
+                .filter(|it| was_resource(stack, &it.address))
+                .map(|it| it.key()),
+        );
+    }
     let slots = slots.into_iter().filter_map(|key| {
         let users = key_users(claims, key).chain(ignored_key_users(claims, key));
         let mut users: Vec<_> = users.filter(|it| is_exclusive_slot(it.used)).collect();
@@ -56,6 +72,7 @@ pub fn list_released(claims: &ClaimIndex) -> Vec<ReleasedObject<'_>> {
         is_released.then(|| ReleasedObject {
             key: None,
             managers: users.iter().map(|it| it.row()).collect(),
+            creators: Vec::new(),
             readers: Vec::new(),
         })
     });
@@ -63,29 +80,42 @@ pub fn list_released(claims: &ClaimIndex) -> Vec<ReleasedObject<'_>> {
     objects.chain(slots).collect()
 }
 
-/// Describes the object with this key if all of its managers forget it.
+/// Describes the object with this key, unless a stack goes on managing it.
 pub fn find_released<'a>(claims: &'a ClaimIndex, key: &ObjectKey) -> Option<ReleasedObject<'a>> {
-    let mut managers = claims.managers_of(key);
+    let uses = claims.object_uses(key);
+    let (creators, mut managers): (Vec<_>, Vec<_>) = uses.managers.into_iter().partition(|it| {
+        let mut own = (uses.readers.iter()).filter(|reader| reader.stack.id == it.stack.id);
+        it.role.action == Action::Create && own.any(|it| it.object.timing == Timing::UntilApply)
+    });
     if managers.iter().any(|it| it.role.action != Action::Forget)
         || ignored_managers(claims, key).next().is_some()
     {
         return None;
     }
-    let first = *managers.first()?;
-    managers.retain(|it| !it.server().is_apart_from(first.server()));
+    let (stack, row) = match managers.first().copied() {
+        Some(first) => {
+            managers.retain(|it| !it.server().is_apart_from(first.server()));
+            (first.stack, first.object.row)
+        }
+        None => uses.readers.first().map(|it| (it.stack, it.object.row))?,
+    };
     managers.dedup_by(|a, b| a.stack.state.is_same(&b.stack.state));
-    let readers = readers_of(claims, first.stack, first.object.row, key).into_iter();
-    let readers = readers.filter_map(|reader| {
+    let recorded = (uses.readers.iter())
+        .filter(|it| it.stack.id == stack.id)
+        .map(|it| (it.row().into(), &it.object.address));
+    let others = readers_of(claims, stack, row, key).into_iter();
+    let others = others.filter_map(|reader| {
         let address = match reader.new_read {
             Some(read) => &read.address,
             None => claims.address(reader.party.row()?)?,
         };
-        Some((reader.party.stack, address))
+        Some((reader.party, address))
     });
     Some(ReleasedObject {
         key: Some(key.clone()),
         managers: managers.iter().map(|it| it.row()).collect(),
-        readers: readers.collect(),
+        creators: creators.iter().map(|it| it.row()).collect(),
+        readers: recorded.chain(others).collect(),
     })
 }
 

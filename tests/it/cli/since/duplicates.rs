@@ -79,6 +79,25 @@ fn branch_that_gives_up_a_duplicate_warns_if_main_has_given_it_up_since() {
 }
 
 #[test]
+fn giving_up_a_duplicate_warns_if_the_other_stack_has_applied_that_from_its_own_branch() {
+    let topic = json!({ "arn": TOPIC_ARN, "name": "sales" });
+    // If `a` only declares the topic in this change, that is an unfinished move instead.
+    for (base_of_a, has_no_owner) in [(TOPIC, true), (TOPIC_LOOKUP, false)] {
+        let repository = Repository::new(&[("a", base_of_a), ("b", TOPIC)]);
+        repository.import_state("a", &[("data.aws_sns_topic.sales", topic.clone())]);
+        apply_topic(&repository, "b");
+        repository.write("a/main.tf", TOPIC);
+        repository.write("b/main.tf", format!("{TOPIC_LOOKUP}{REMOVED}"));
+        let findings = repository.new_findings();
+        assert_eq!(
+            findings.contains(&NO_OWNER[0].to_owned()),
+            has_no_owner,
+            "{findings:?}"
+        );
+    }
+}
+
+#[test]
 fn baseline_of_a_duplicate_does_not_hide_that_both_stacks_give_it_up() {
     let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC)]);
     for stack in ["a", "b"] {

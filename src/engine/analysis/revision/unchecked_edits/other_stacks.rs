@@ -9,7 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
 use gantrycd_identity::search::SearchType;
-use gantrycd_identity::{Address, ProviderRules, ResourceType};
+use gantrycd_identity::{Address, ModulePath, ProviderRules, ResourceType};
+use gantrycd_inputs::config::{BlockRef, MoveEndpoint};
 use gantrycd_inputs::project::{StackId, StackInput};
 use gantrycd_plan::{GapReason, LazyStack, ReadTarget, Stack, read_targets};
 
@@ -120,6 +121,40 @@ impl<'a> OtherStacks<'a> {
             return self.find_missing_modules(importer);
         }
         self.list_without_state(|it| it.id != importer.id && is_state_unknown(it))
+            .map(EditObstacle::UsesInState)
+    }
+
+    /// Finds the stacks whose missing state may hide that a resource which `stack` gives up is left
+    /// without an owner. That takes a second stack with a `removed` block for its type, or two that
+    /// both read that type instead.
+    pub(super) fn find_possible_releases(
+        &self,
+        stack: &Stack,
+        address: &Address,
+    ) -> Option<EditObstacle> {
+        let is_of_type = |block: &BlockRef| {
+            let target = MoveEndpoint::from_target(block);
+            let target = target.and_then(|it| it.instance_address(&ModulePath::default()));
+            target.is_some_and(|it| it.resource_type == address.resource_type)
+        };
+        let reads = |it: &StackInput| {
+            let nodes = it.tree.iter().flat_map(|tree| tree.nodes());
+            let mut blocks = nodes.flat_map(|node| node.module.data_sources());
+            blocks.any(|(_, it)| it.base().block().label() == Some(&address.resource_type))
+        };
+        let is_read = reads(stack);
+        let is_related = |it: &LazyStack| {
+            let mut blocks = it
+                .tree
+                .iter()
+                .flat_map(|tree| tree.refactoring_blocks("removed"));
+            it.id != stack.id && (blocks.any(|(_, it)| is_of_type(it)) || is_read && reads(it))
+        };
+        if has_no_records(stack) {
+            let mut others = self.snapshot.stacks.iter_lazy();
+            return (others.any(|it| is_related(it))).then(|| GapReason::NoState.into());
+        }
+        self.list_without_state(is_related)
             .map(EditObstacle::UsesInState)
     }
 

@@ -36,7 +36,9 @@ impl EditAudit<'_> {
             .find_older_gap(edit)
             .or_else(|| find_gap(self.snapshot, self.stack, edit));
         match edit.action {
-            Action::Forget => None,
+            Action::Forget => self
+                .others
+                .find_possible_releases(self.stack, &edit.address),
             Action::Keep if edit.block.is_some() || self.stack.real_state().is_some() => None,
             Action::Create | Action::Import => gap
                 .map(EditObstacle::Gap)

@@ -25,7 +25,10 @@ pub enum Add {
     },
     Realms,
     /// Declare an object again that every stack has given up.
-    Owner,
+    Owner {
+        /// Whether some state still has the object.
+        is_pending: bool,
+    },
     IgnoreComment {
         is_emulated: bool,
         is_at_call: bool,
@@ -105,9 +108,13 @@ impl Add {
                 "if they are separate objects, give them different realms. If not, see {}",
                 Recipe::ChooseOwner
             ),
-            Self::Owner => {
-                let help = "before you apply, restore the resource in place of the `removed` block \
-                            in one stack. ";
+            Self::Owner { is_pending } => {
+                let help = if *is_pending {
+                    "before you apply, restore the resource in place of the `removed` block in one \
+                     stack. "
+                } else {
+                    "restore the resource in one stack, and import the object there. "
+                };
                 return Phrase::from(help).then(Recipe::NoOwner);
             }
             Self::IgnoreComment {

@@ -12,17 +12,21 @@
 //! ```
 //!
 //! A single stack may well give an object up on purpose, so it takes a second one to get a finding.
-//! Once that second stack has been applied, its state no longer says what it gave up. The evidence
-//! is then a `removed` block with the name of a data source that reads the object, or a branch that
-//! still has the resource.
+//! Once that one has been applied, its state no longer says what it gave up, which leaves three
+//! kinds of evidence:
+//!
+//! - It has both of the blocks above.
+//! - It reads the object, and so does the stack that is about to give it up. Each thus relies on
+//!   someone else to manage it.
+//! - It still has the resource on the user's branch, which is behind its base.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{Snapshot, adds_resource};
 use gantrycd_base::text::describe_stacks;
 use gantrycd_claims::{
-    AffectedConsumer, Conflict, ConflictSubject, ObjectKey, ReleasedObject, RowOrStack, Timing,
-    find_released, list_released,
+    AffectedConsumer, Conflict, ConflictSubject, ObjectKey, ReleasedObject, RowOrStack, RowRef,
+    Timing, find_released, list_released,
 };
 use gantrycd_identity::{Address, Mode};
 use gantrycd_inputs::project::StackId;
@@ -33,8 +37,13 @@ use crate::model::{Finding, RelatedLocation, Severity, limit_related};
 use crate::rules::stacks::duplicate_identity::CHECK;
 
 pub(crate) fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let objects = list_released(&snapshot.claims).into_iter();
-    let releases = objects.filter_map(|object| list_releases(snapshot, &object));
+    let with_blocks = snapshot.stacks.iter_lazy().filter(|stack| {
+        (stack.tree.as_ref()).is_some_and(|it| it.refactoring_blocks("removed").next().is_some())
+    });
+    let was_resource =
+        |stack, reader: &Address| locate_removed_block(snapshot, stack, reader).is_some();
+    let objects = list_released(&snapshot.claims, with_blocks.map(|it| it.id), was_resource);
+    let releases = objects.iter().filter_map(|it| list_releases(snapshot, it));
     releases.flat_map(|it| report(snapshot, &it)).collect()
 }
 
@@ -43,10 +52,24 @@ pub(super) fn has_no_owner(snapshot: &Snapshot, key: &ObjectKey) -> bool {
     find_released(&snapshot.claims, key).is_some_and(|it| list_releases(snapshot, &it).is_some())
 }
 
-/// Who gives an object up, and where. The party is a whole stack if that has been applied.
-type Release = (RowOrStack, Location);
+/// One stack's part in leaving an object without an owner.
+struct Release {
+    party: RowOrStack,
+    location: Location,
+    stage: Stage,
+}
 
-/// Lists the blocks that give an object up. Returns `None` unless several stacks do so, and no other
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    /// The stack has a `removed` block that it has yet to apply.
+    Pending,
+    /// The stack has applied its `removed` block.
+    Applied,
+    /// The stack has no `removed` block, but may have had one.
+    Inferred,
+}
+
+/// Lists the stacks that give an object up. Returns `None` unless there are several, and no other
 /// repository manages it.
 fn list_releases(snapshot: &Snapshot, object: &ReleasedObject) -> Option<Vec<Release>> {
     if let Some((key, claims)) = object.key.as_ref().zip(snapshot.claims_elsewhere())
@@ -54,25 +77,55 @@ fn list_releases(snapshot: &Snapshot, object: &ReleasedObject) -> Option<Vec<Rel
     {
         return None;
     }
-    let mut stacks: BTreeSet<_> = object.managers.iter().map(|row| row.stack).collect();
-    let readers = (object.readers.iter()).filter_map(|&(stack, reader)| {
-        Some((stack, locate_removed_block(snapshot, stack, reader)?))
-    });
-    let merged = object
-        .key
-        .iter()
-        .flat_map(|key| list_merged_releases(snapshot, key));
-    let former = (readers.chain(merged))
-        .filter_map(|(stack, location)| stacks.insert(stack).then_some((stack.into(), location)));
-    let former: Vec<_> = former.collect();
-    if stacks.len() < 2 {
+    // A resource that takes the place of a data source is the start of a move if the change adds it.
+    // If it was there before, its stack has given the object up on another branch.
+    let is_older = |row: &RowRef| {
+        snapshot.revision.is_some() && !adds_resource(snapshot, row.stack, snapshot.address(*row))
+    };
+    if !object.creators.iter().all(is_older) {
         return None;
     }
-    let pending = object.managers.iter().map(|&row| {
+    let mut releases = BTreeMap::new();
+    let mut add = |party: RowOrStack, location: Option<Location>, stage| {
+        if let Some(location) = location {
+            releases.entry(party.stack).or_insert(Release {
+                party,
+                location,
+                stage,
+            });
+        }
+    };
+    for &row in &object.managers {
         let block = snapshot.row(row).extras.refactoring_block.as_ref()?;
-        Some((row.into(), block.header_location()))
-    });
-    pending.chain(former.into_iter().map(Some)).collect()
+        add(row.into(), Some(block.header_location()), Stage::Pending);
+    }
+    for &(party, reader) in &object.readers {
+        add(
+            party,
+            locate_removed_block(snapshot, party.stack, reader),
+            Stage::Applied,
+        );
+    }
+    let locate = |stack| snapshot.stacks.get_lazy(stack)?.location();
+    if (object.managers.iter())
+        .any(|row| has_data_source(snapshot, row.stack, snapshot.address(*row)))
+    {
+        for &(party, _) in &object.readers {
+            let block = party.row().and_then(|row| snapshot.location(row));
+            add(
+                party,
+                block.or_else(|| locate(party.stack)),
+                Stage::Inferred,
+            );
+        }
+    }
+    if let Some(key) = object.key.as_ref().filter(|_| !object.managers.is_empty()) {
+        for manager in snapshot.checkout().claims.managers_of(key) {
+            let stack = manager.row().stack;
+            add(stack.into(), locate(stack), Stage::Inferred);
+        }
+    }
+    (releases.len() > 1).then(|| releases.into_values().collect())
 }
 
 /// Locates the `removed` block for the resource that the data source at `reader` has replaced.
@@ -86,49 +139,66 @@ fn locate_removed_block(snapshot: &Snapshot, stack: StackId, reader: &Address) -
     Some(blocks.last()?.header_location())
 }
 
-/// Lists the stacks that manage an object on a branch that is behind its base, and that therefore
-/// gave it up in a newer commit.
-fn list_merged_releases(snapshot: &Snapshot, key: &ObjectKey) -> Vec<(StackId, Location)> {
-    let managers = snapshot.checkout().claims.managers_of(key);
-    let stacks = (managers.iter()).filter_map(|it| snapshot.stacks.get_lazy(it.row().stack));
-    stacks
-        .filter_map(|stack| Some((stack.id, stack.location()?)))
-        .collect()
+/// Whether a data source of the same name has replaced `resource`.
+fn has_data_source(snapshot: &Snapshot, stack: StackId, resource: &Address) -> bool {
+    let reader = Address {
+        mode: Mode::Data,
+        ..resource.clone()
+    };
+    let tree = snapshot.stacks.lazy(stack).tree.as_ref();
+    tree.is_some_and(|it| it.find_resource(&reader).is_some())
 }
 
-/// Builds a finding at each block that hasn't been applied yet.
+/// Builds a finding at each `removed` block that is pending, or at all of them if none is.
 fn report(snapshot: &Snapshot, releases: &[Release]) -> Vec<Finding> {
-    let parties = || releases.iter().map(|(party, _)| *party);
+    let is_pending = releases.iter().any(|it| it.stage == Stage::Pending);
+    let stage = if is_pending {
+        Stage::Pending
+    } else {
+        Stage::Applied
+    };
+    let causes = || releases.iter().filter(|it| it.stage == stage);
     let conflict = Conflict {
         subject: ConflictSubject::NoOwner,
-        causes: parties().filter(|it| it.row().is_some()).collect(),
+        causes: causes().map(|it| it.party).collect(),
         harm: None,
-        consumers: parties()
-            .map(|party| AffectedConsumer::new(party, false))
+        consumers: (releases.iter())
+            .map(|it| AffectedConsumer::new(it.party, false))
             .collect(),
         timing: Timing::AfterApply,
     };
-    let findings = releases.iter().filter_map(|(party, location)| {
-        let noun = snapshot.noun(party.row()?);
-        let others = || releases.iter().filter(|(other, _)| other != party);
-        let stacks: Vec<_> = others().map(|(other, _)| other.stack).collect();
-        let title = format!("No stack manages this {noun} after the next apply");
+    let findings = causes().filter_map(|own| {
+        let noun = snapshot.noun(own.party.row()?);
+        let others = || releases.iter().filter(|it| it.party != own.party);
+        let stacks: Vec<_> = others().map(|it| it.party.stack).collect();
+        let when = if is_pending {
+            "after the next apply"
+        } else {
+            "any more"
+        };
         let mut finding = CHECK
-            .finding(location.clone(), title)
+            .finding(
+                own.location.clone(),
+                format!("No stack manages this {noun} {when}"),
+            )
             .with_severity(Severity::Warning)
             .with_label(format!(
-                "it is also given up by {}",
+                "it isn't kept by {} either",
                 describe_stacks(&stacks)
             ))
-            .with_step(Add::Owner);
-        finding.text.related = limit_related(others(), |(other, location)| {
-            let verb = match other.row() {
-                Some(_) => "gives it up too",
-                None => "has already given it up",
+            .with_step(Add::Owner { is_pending });
+        finding.text.related = limit_related(others(), |other| {
+            let verb = match other.stage {
+                Stage::Pending => "gives it up too",
+                Stage::Applied => "has already given it up",
+                Stage::Inferred => "doesn't manage it",
             };
-            RelatedLocation::new(format!("{} {verb}", other.stack), location.clone())
+            RelatedLocation::new(
+                format!("{} {verb}", other.party.stack),
+                other.location.clone(),
+            )
         });
-        Some(finding.with_conflict(snapshot, &conflict, vec![*party]))
+        Some(finding.with_conflict(snapshot, &conflict, vec![own.party]))
     });
     findings.collect()
 }
