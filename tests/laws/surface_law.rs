@@ -285,7 +285,8 @@ fn list_named_actions(message: &str) -> Vec<&str> {
         ("the quick fix in the others", "Replace with a data source"),
         ("with a quick fix", "Declare that"),
     ] {
-        names.extend(message.contains(words).then_some(title));
+        let is_for_other_stacks = message.contains("keep it in this stack");
+        names.extend((message.contains(words) && !is_for_other_stacks).then_some(title));
     }
     names
 }

@@ -1,12 +1,12 @@
 //! Groups findings into [`Problem`]s, and decides where and in what words to show them.
 //!
-//! Checks report findings at the resources concerned, which is how baselines and machine-readable
-//! formats list them. But one edit, such as changing a VPC's CIDR block, can cause dozens of
+//! Checks report findings at the resources concerned, which is how baselines and the JSON format
+//! list them. But one edit, such as changing a VPC's CIDR block, can cause dozens of
 //! findings. People are better served by a single problem at the edited line, with one help
 //! message.
 //!
-//! Terminal reports and editors choose locations differently, but share the code that words a
-//! problem:
+//! A report shows each problem once, whereas an editor works file by file and shows every side.
+//! Both take a problem's line and grouping key from a `Candidate`, and share the code that words it:
 //!
 //! ```text
 //! findings ─► report ───────────────────► problem ─► summary, joined

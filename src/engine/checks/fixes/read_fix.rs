@@ -79,11 +79,11 @@ pub(crate) fn has_read_fix(snapshot: &Snapshot, row: RowRef) -> bool {
     })
 }
 
-/// Whether a stack is just a state file that lies in the workspace. Nothing shows that any code
-/// still declares its objects.
+/// Whether a stack is just a state that lies in the workspace, as after its code was deleted. Unlike
+/// for an `external` one, nothing says that any code still declares its objects.
 pub(crate) fn is_stray_state(snapshot: &Snapshot, stack: StackId) -> bool {
     let stack = snapshot.stacks.get_lazy(stack);
-    stack.is_some_and(|it| matches!(it.origin, StackOrigin::StateOnly(_)))
+    stack.is_some_and(|it| it.has_only_state() || matches!(it.origin, StackOrigin::StateOnly(_)))
 }
 
 /// A resource block whose type has a corresponding data source.
@@ -185,8 +185,7 @@ impl<'a> ReadableResource<'a> {
         // object that already exists.
         let manages = |row: &&RowRef| {
             row.stack.is_elsewhere()
-                || snapshot.stacks.lazy(row.stack).orphaned_copy().is_none()
-                    && !is_stray_state(snapshot, row.stack)
+                || !is_stray_state(snapshot, row.stack)
                     && (group.recorded.rows.is_empty()
                         || snapshot.row(**row).change.on_conflict.is_none())
         };

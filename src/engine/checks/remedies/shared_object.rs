@@ -166,7 +166,6 @@ pub(super) fn is_keeper(snapshot: &Snapshot, row: RowRef) -> bool {
         && !is_stray_state(snapshot, row.stack)
         && stack.record(row.row).is_some()
         && snapshot.row(row).keeps_object()
-        && stack.orphaned_copy().is_none()
         && stack
             .module()
             .is_none_or(|root| root.missing_files != Some(MissingFiles::Unreadable))

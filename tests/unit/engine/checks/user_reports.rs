@@ -336,7 +336,7 @@ fn tags_with_unknown_keys_or_values_do_not_hide_a_malformed_realm_in_the_same_ma
 fn duplicate_bucket_offers_a_data_source_an_ignore_comment_and_an_opt_out_tag_as_fixes() {
     assert_eq!(
         actions(&duplicate_buckets(
-            "resource \"aws_s3_bucket\" \"x$0\" {}\n"
+            "resource \"aws_s3_bucket\" \"x$0\" {}\n#- b/main.tf\nresource \"aws_s3_bucket\" \"x\" {}\n"
         )),
         [
             "Replace with a data source, and keep it in stack `b`",

@@ -38,7 +38,7 @@ pub enum Investigate {
     /// One stack should keep an object, but a `removed` block would affect other instances or module
     /// callers too.
     SharedRelease(Keeper, Recipe),
-    /// This stack is only a state file, so it can neither keep an object nor give it up.
+    /// This stack only has state, so it can neither keep an object nor give it up.
     StrayState(StackId),
     /// Reverting may be destructive, because the edit may already be applied. `applied_in` is a
     /// stack whose state shows that it has been.
@@ -130,8 +130,8 @@ impl Investigate {
             ))
             .then(*recipe),
             Self::StrayState(stack) => Phrase::from(format!(
-                "{stack} is a state file without code. If nothing applies it any more, move the \
-                 file out of the workspace. Otherwise, "
+                "{stack} has state but no code. If nothing applies it any more, move that state \
+                 out of the workspace. Otherwise, "
             ))
             .then(Recipe::ChooseOwner),
             Self::MayBeApplied { stack, applied_in } => {

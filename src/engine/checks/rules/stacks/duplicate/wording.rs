@@ -22,7 +22,7 @@ use gantrycd_plan::{Action, ChangeEvidence, OnConflict, PlanReason, ResolvedRow,
 
 use super::realm_advice::RealmAdvice;
 use super::{DuplicateTexts, have_one_identity, is_tentative};
-use crate::model::steps::{Add, Alternative, Investigate, Recipe, Step, name_stacks};
+use crate::model::steps::{Add, Alternative, Investigate, Recipe, Step};
 use crate::model::{Check, Finding, NoteVisibility, Severity};
 use crate::remedies::kept_object::advise_on_loss;
 use crate::remedies::new_resource::advise_on_new_resource;
@@ -345,7 +345,7 @@ impl DuplicateWording<'_> {
         }
         match stacks[..] {
             [only] => format!("{only} is applied"),
-            _ => format!("{} are applied", name_stacks(&stacks)),
+            _ => format!("{} stacks are applied", stacks.len()),
         }
     }
 

@@ -10,7 +10,20 @@
 use gantrycd_support::fixture::{Fixture, actions, check_action, run_check};
 use indoc::{formatdoc, indoc};
 
-use super::{BACKEND, BUCKET, REMOVED, VPC, bucket, finding_titles, resource, with_owner};
+use super::{BACKEND, BUCKET, REMOVED, VPC, bucket, finding_titles, resource};
+
+/// Like the function in the parent module, but `owner` also has code, without which it couldn't keep
+/// an object.
+fn with_owner(main: &str, state: &str) -> String {
+    let code = indoc! {r#"
+        #- owner/main.tf
+        resource "aws_s3_bucket" "shop" {}
+        resource "aws_sqs_queue" "q" {}
+        resource "aws_iam_role" "shop" {}
+        resource "aws_ssm_parameter" "p" {}
+    "#};
+    code.to_owned() + &super::with_owner(main, state)
+}
 
 #[test]
 fn data_source_fix_also_adds_a_removed_block_if_the_backend_may_hold_a_newer_state() {
@@ -476,7 +489,11 @@ fn data_source_fix_gives_up_duplicated_settings_and_keeps_the_other_applied_ones
     ];
     let state = format!("{BUCKET}\n{policy}\naws_s3_bucket_versioning.b .bucket=shop");
     let before = with_owner(&format!("$0{}", main.concat()), &state)
-        .replace("#- a/terraform", &format!("{policy}\n#- a/terraform"));
+        .replace("#- a/terraform", &format!("{policy}\n#- a/terraform"))
+        .replace(
+            "#- owner/terraform",
+            "resource \"aws_s3_bucket_policy\" \"b\" { bucket = \"shop\" }\n#- owner/terraform",
+        );
     let after = [
         format!("data 'aws_s3_bucket' 'b' {{\n  bucket = 'shop'\n}}\n\n{REMOVED}"),
         REMOVED.replace("aws_s3_bucket.b", "aws_s3_bucket_policy.b"),
@@ -491,17 +508,17 @@ fn data_source_fix_gives_up_duplicated_settings_and_keeps_the_other_applied_ones
 
 #[test]
 fn data_source_fix_never_hands_an_object_to_a_stray_state_file() {
-    let text = formatdoc! {r#"
-        #- a/main.tf
-        $0resource "aws_s3_bucket" "b" {{ bucket = "shop" }}
-        #- a/terraform.tfstate
-        {BUCKET}
-        #- a/old.tfstate
-        {BUCKET}
-    "#};
-    assert_eq!(
-        run_check(&Fixture::new(&text).snapshot(), "duplicate-identity").len(),
-        1
-    );
-    assert!(!offers_data_source(&text));
+    for stray in ["a/old.tfstate", "deleted/terraform.tfstate"] {
+        let text = formatdoc! {r#"
+            #- a/main.tf
+            $0resource "aws_s3_bucket" "b" {{ bucket = "shop" }}
+            #- a/terraform.tfstate
+            {BUCKET}
+            #- {stray}
+            {BUCKET}
+        "#};
+        let findings = run_check(&Fixture::new(&text).snapshot(), "duplicate-identity");
+        assert_eq!(findings.len(), 1);
+        assert!(!offers_data_source(&text), "{stray}");
+    }
 }
