@@ -97,10 +97,20 @@ pub struct PlacementSource {
     pub part: PlacementPart,
     /// The attributes that hold the value of `part`.
     pub attributes: Vec<&'static str>,
+    /// What precedes that value in the `id` attribute, such as `projects/`.
+    #[serde(default)]
+    pub id_prefix: Box<str>,
     /// Arguments that, if set, make the data source describe something other than the provider's
     /// own placement.
     #[serde(default)]
     pub selectors: Vec<&'static str>,
+}
+
+impl PlacementSource {
+    /// Whether the data source can also look up another account, which a stack may manage.
+    pub fn can_select_scope(&self) -> bool {
+        self.part == PlacementPart::Account && !self.selectors.is_empty()
+    }
 }
 
 /// Provider-specific behavior that can't be expressed in a [resource type's table

@@ -157,11 +157,8 @@ fn sum_workspace<'a>(
         sum.add_unknown_reads(review, stack.id);
     }
     sum.add_unread_parts(snapshot);
-    for deleted in review
-        .revision
-        .iter()
-        .flat_map(|it| &it.deleted_without_ids)
-    {
+    let revision = review.revision.iter();
+    for deleted in revision.flat_map(|it| it.list_deleted_without_ids()) {
         sum.gap(GapReason::DeletedStack, None)
             .add_cause(&deleted.label());
     }

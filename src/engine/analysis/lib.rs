@@ -12,8 +12,8 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | `model` | Defines what a snapshot remembers about the base revision |
-//! | `sole_owner` | Decides when an uncertain link between two stacks can be assumed |
 //! | `scopes` | Decides whether two stacks share an account that neither one names |
+//! | `hidden_copies` | Looks for an object in code whose names we can't compare |
 //! | `snapshot` | Builds the snapshot, and updates it when files or state change |
 //! | `harm` | Finds applies that would break another stack |
 //! | `revision` | Compares with the base revision, which also substitutes for missing state |
@@ -22,12 +22,12 @@
 
 mod coverage;
 mod harm;
+mod hidden_copies;
 mod merge;
 mod model;
 mod revision;
 mod scopes;
 mod snapshot;
-mod sole_owner;
 
 pub use coverage::{Coverage, Gap, count_coverage, count_reviewed_coverage, count_stack_coverage};
 pub use harm::abandoned_states::{
@@ -59,7 +59,8 @@ pub use harm::uses::{
 };
 pub use merge::Branch;
 pub use model::{AbandonedState, DeploymentDifference, TruncatedSearches};
-pub use revision::former_objects::{FormerAddress, FormerObject, ObjectChange, former_objects};
+pub use revision::affected::{FormerAddress, ObjectChange};
+pub use revision::former_objects::{FormerObject, former_objects};
 pub use revision::retirements::list_retirements;
 pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::unchecked_edits::{EditEffect, EditObstacle, UncheckedEdit};
@@ -77,7 +78,6 @@ pub use snapshot::skipped_files::is_skipped;
 pub use snapshot::tag_destination::{TagDestination, find_tag_destination, supports_block};
 pub use snapshot::update::{Analyzer, Draft, EditedFiles, MAX_ACTIVE_STACKS, analyze};
 pub use snapshot::{ModuleNodeRef, Snapshot};
-pub use sole_owner::is_environment_word;
 
 /// Internal items exposed only for `tests/unit`.
 #[doc(hidden)]

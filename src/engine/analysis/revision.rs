@@ -21,7 +21,8 @@
 //! on the default branch can be reused for the old stacks.
 
 mod absorbed_stacks;
-pub(crate) mod applied_edits;
+pub(crate) mod affected;
+mod applied_edits;
 mod assumptions;
 mod changed_files;
 mod collisions;
@@ -31,18 +32,15 @@ mod equal_blocks;
 pub(crate) mod former_objects;
 mod former_outputs;
 pub(crate) mod missing_modules;
-mod orphans;
 mod pasted_blocks;
 mod possible_consumers;
 mod relocated_stacks;
 pub(crate) mod retirements;
 mod searches;
 mod shared_objects;
-pub(crate) mod stack_edit;
 mod successors;
 pub(crate) mod touched;
 pub(crate) mod unchecked_edits;
-mod unwritten_readers;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -68,7 +66,6 @@ use assumptions::AssumedStacks;
 use defaults::confirm_older_defaults;
 use equal_blocks::find_pasted_blocks;
 use former_objects::find_former_objects;
-use orphans::{find_deleted_stacks_with_unknown_ids, find_orphaned_uses};
 use pasted_blocks::find_added_fingerprints;
 use possible_consumers::find_assumed_scopes;
 use relocated_stacks::find_unmigrated_states;
@@ -171,7 +168,6 @@ impl Analyzer {
             &older.diff.stacks,
             &revision.successors,
         );
-        revision.orphaned_uses = find_orphaned_uses(revision, &snapshot, &scoped.current);
         scoped.snapshot = snapshot;
         Some(scoped)
     }
@@ -303,12 +299,8 @@ impl Revision {
             deleted,
             abandoned_states,
             inherited_states: Vec::new(),
-            orphaned_uses: Vec::new(),
-            deleted_without_ids: Vec::new(),
         };
         revision.inherited_states = find_unmigrated_states(&revision, older, current, &diff.stacks);
-        revision.orphaned_uses = find_orphaned_uses(&revision, older, current);
-        revision.deleted_without_ids = find_deleted_stacks_with_unknown_ids(&revision, older);
         revision
     }
 }

@@ -8,24 +8,19 @@
 //! ```
 //!
 //! Suppose both `events` stacks declare the topic `orders`, and both `billing` stacks look it up. A
-//! consumer is assumed to share the scope of the only stack that declares the object and uses the
-//! same credentials. `prod/billing` is therefore paired with `prod/events`, and `dev/billing` with
-//! `dev/events`. If all four used the same profile, nothing would be assumed.
-//!
-//! [`may_share_scope`] decides whether a stack is a candidate at all. Any equal login will do,
-//! because that alone never raises a severity. [`ScopeGroups`] makes the assumption, which also
-//! requires the candidate to be the [only one](find_sole_owner).
+//! consumer is assumed to share the scope of the stack that [`find_owners`] chooses, provided that it
+//! uses the same credentials. `prod/billing` is therefore paired with `prod/events`, and
+//! `dev/billing` with `dev/events`. [`ScopeGroups`] collects these pairs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_base::cache::Digest;
+use gantrycd_claims::{Access, Owners, find_owners};
 use gantrycd_identity::{Address, Mode, ProviderRules};
 use gantrycd_inputs::project::{AssumedScopes, StackId};
 use gantrycd_plan::{LazyStack, Place, ProviderLogin, ScopeKey, Stacks};
-
-use crate::sole_owner::find_sole_owner;
 
 /// Whether the provider configuration `key` in `stack` selects the same credentials as `other_key`
 /// in `other`. If `other_key` is `None`, any configuration of the same provider may match.
@@ -141,6 +136,8 @@ impl Scope {
 /// The provider configuration through which a stack declares or uses an object.
 pub(crate) struct ProviderUse {
     pub stack: StackId,
+    /// The account and region of the block.
+    pub place: Place,
     login: Digest,
     /// The configuration's scope. There is usually one entry, but the two revisions and the state
     /// may each know something different.
@@ -170,6 +167,7 @@ impl ProviderUse {
             .then(|| Scope::Unknown(stack, key.clone()));
         Self {
             stack,
+            place,
             login: login.digest,
             scopes: versions.iter().map(find_scope).chain(unplaced).collect(),
             is_compared: versions.iter().all(|it| is_compared(it, key.as_str())),
@@ -185,12 +183,7 @@ impl ProviderUse {
         if self.scopes.iter().any(Scope::is_known) {
             return;
         }
-        let records = stack.temporary_records();
-        let record = records
-            .unpack_all()
-            .iter()
-            .find(|it| it.row.address == *address);
-        let Some(mut row) = record.map(|it| it.row.clone()) else {
+        let Some((_, mut row)) = stack.find_record(address) else {
             return;
         };
         row.address.mode = Mode::Managed;
@@ -209,28 +202,49 @@ impl ProviderUse {
 
 /// For each provider, the sets of scopes that are assumed to be one and the same.
 #[derive(Default)]
-pub(crate) struct ScopeGroups(BTreeMap<&'static str, Vec<BTreeSet<Scope>>>);
+pub(crate) struct ScopeGroups {
+    groups: BTreeMap<&'static str, Vec<BTreeSet<Scope>>>,
+    /// The scopes of the stacks that each have their own copy of some object.
+    copies: BTreeSet<BTreeSet<Scope>>,
+}
 
 impl ScopeGroups {
     /// Assumes that `consumer` shares a scope with the stack that declares the object it refers to.
-    /// Does nothing unless exactly one stack among `owners` has the same credentials and a
-    /// compatible scope. `may_have_own_copy` can veto that owner.
-    pub(crate) fn pair<'a>(
+    /// Does nothing unless one of the `declarations` fits best, has the same credentials, and isn't
+    /// put in doubt by `has_hidden_copy`.
+    pub(crate) fn pair(
         &mut self,
         provider: &'static str,
         consumer: &ProviderUse,
-        owners: impl Iterator<Item = &'a ProviderUse>,
-        may_have_own_copy: impl Fn(StackId) -> bool,
+        declarations: &[&ProviderUse],
+        has_hidden_copy: impl Fn(&Owners) -> bool,
     ) {
-        let alike: Vec<_> = owners.filter(|it| it.may_share_scope(consumer)).collect();
-        let candidates: Vec<_> = alike.iter().map(|it| it.stack).collect();
-        let sole = find_sole_owner(consumer.stack, &candidates);
-        if let Some(owner) = alike.iter().find(|it| Some(it.stack) == sole)
+        let candidates = declarations
+            .iter()
+            .map(|it| match it.may_share_scope(consumer) {
+                true => (it.stack, Access::SameCredentials),
+                false => (it.stack, Access::OtherCredentials),
+            });
+        let mut alike = declarations
+            .iter()
+            .filter(|it| it.may_share_scope(consumer));
+        let copies = alike
+            .clone()
+            .map(|it| (it.stack, &it.scopes))
+            .collect::<BTreeMap<_, _>>();
+        if let Some(owners) = find_owners(consumer.stack, candidates)
+            && let Some(owner) = alike.find(|it| owners.stacks == [it.stack])
             && owner.is_compared
             && consumer.is_compared
-            && !may_have_own_copy(owner.stack)
+            && !has_hidden_copy(&owners)
         {
-            let groups = self.0.entry(provider).or_default();
+            self.copies.insert(
+                copies
+                    .values()
+                    .filter_map(|it| it.first().cloned())
+                    .collect(),
+            );
+            let groups = self.groups.entry(provider).or_default();
             let mut joined = &owner.scopes | &consumer.scopes;
             let overlapping: Vec<_> = groups
                 .extract_if(.., |it| !it.is_disjoint(&joined))
@@ -244,12 +258,20 @@ impl ScopeGroups {
     }
 
     /// Converts the groups into `scopes` settings that assign each group's most informative scope
-    /// to its members. A group that contains two contradictory scopes is dropped, because equal
-    /// credentials evidently don't imply the same account there.
+    /// to its members. A group that contains two contradictory scopes, or two copies of an object, is
+    /// dropped, because equal credentials evidently don't imply the same account there.
     pub(crate) fn into_settings(self, stacks: &Stacks) -> AssumedScopes {
         let mut assumed = AssumedScopes::new();
-        for (provider, groups) in self.0 {
-            for group in groups.into_iter().filter(is_consistent) {
+        for (provider, groups) in self.groups {
+            let has_copies = |group| {
+                self.copies
+                    .iter()
+                    .any(|it| it.intersection(group).count() > 1)
+            };
+            for group in groups
+                .iter()
+                .filter(|it| is_consistent(it) && !has_copies(it))
+            {
                 let best = group.first();
                 let value = best.map(Scope::to_setting);
                 let reassigned = group

@@ -8,7 +8,7 @@ pub(crate) mod acceptance;
 pub(crate) mod anchors;
 pub(crate) mod calls;
 pub(crate) mod candidates;
-mod certainty;
+pub(crate) mod certainty;
 pub(crate) mod conflict;
 pub(crate) mod defaults;
 mod impact;

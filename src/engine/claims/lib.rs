@@ -70,8 +70,7 @@ pub use reads::outputs::{
     changed_output, keys_of_readers, missing_outputs, output_readers, unfit_outputs,
 };
 pub use reads::readers::{
-    OwnerlessReader, Reader, broken_readers, broken_reads_of, empties_object, is_broken,
-    list_ownerless_readers, readers_of,
+    Reader, broken_readers, broken_reads_of, empties_object, is_broken, readers_of,
 };
 pub use reads::released::{ReleasedObject, find_released, list_released};
 pub use reads::searches::{
@@ -89,13 +88,10 @@ pub use uses::mentions::{
     is_linked_by_state, lost_ids, rows_mentioning,
 };
 pub use uses::names::{
-    NameOwner, has_object_with_former_name, list_possible_owners, measure_nearness, words_in_name,
+    NameOwner, PossibleOwner, list_objects_named, list_possible_owners, may_mean_in_same_scope,
 };
-pub use uses::unscoped::{
-    NamingBlock, list_blocks_declaring, list_blocks_mentioning, list_blocks_with_id,
-    select_readers_of_name,
-};
-pub use uses::users::{User, object_of, users_of, users_of_name};
+pub use uses::owners::{Access, Environment, Owners, Preference, find_owners};
+pub use uses::users::{User, list_uses_of_name, object_of, users_of};
 
 /// Internal items exposed only for `tests/unit`.
 #[doc(hidden)]

@@ -24,6 +24,6 @@ pub(crate) mod configured;
 pub(crate) mod links;
 pub(crate) mod mentions;
 pub(crate) mod names;
+pub(crate) mod owners;
 pub(crate) mod references;
-pub(crate) mod unscoped;
 pub(crate) mod users;

@@ -45,7 +45,8 @@ fn named_account(block: ArgumentLookup) -> Option<Arc<str>> {
     };
     account.or_else(|| {
         let role = block("assume_role.role_arn").to_visible_text()?;
-        Some(Arn::parse(&role).ok()?.account.into())
+        // The role's name may be unknown, so the ARN needn't be valid as a whole.
+        Some(Arn::split(&role)?.account.into())
     })
 }
 

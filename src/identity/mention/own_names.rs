@@ -110,6 +110,11 @@ impl NameForm {
         }
     }
 
+    /// Whether the name contains a placeholder for an unknown variable.
+    pub fn has_unknown_inputs(self) -> bool {
+        matches!(self, Self::Guessed(name) if name.inputs != WordHash::new(""))
+    }
+
     /// Whether two names with different hashes really differ, whatever values their unknown inputs
     /// have. That is only so if both were built from the same inputs.
     pub fn is_comparable_with(self, other: Self) -> bool {

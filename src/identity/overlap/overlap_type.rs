@@ -54,6 +54,18 @@ impl OverlapType {
             .any(|it| it.role == OverlapRole::Slot && it.key.is_empty())
     }
 
+    /// Whether a resource of `entry_type` manages an entry of a list that a resource of `list_type`
+    /// exists to declare in full. A parent's optional inline list doesn't count.
+    pub fn is_entry_in_list(entry_type: &str, list_type: &str) -> bool {
+        let list_rules = |name, role| {
+            let rules = Self::find(name).into_iter().flat_map(|it| &it.rules);
+            rules.map(|id| id.rule()).filter(move |it| it.role == role)
+        };
+        list_rules(list_type, OverlapRole::Parent).next().is_none()
+            && list_rules(list_type, OverlapRole::List)
+                .any(|list| list_rules(entry_type, OverlapRole::Child).any(|it| list.may_meet(it)))
+    }
+
     /// Returns the attributes that the state reader may keep for any type in a user-supplied
     /// provider file.
     pub fn stored_attributes_of_user_files() -> impl Iterator<Item = &'static str> {

@@ -14,10 +14,11 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
-use gantrycd_analysis::{Gap, Snapshot, is_environment_word};
+use gantrycd_analysis::{Gap, Snapshot};
 use gantrycd_base::cache::Digest;
 use gantrycd_base::text::{count_noun, join_with, quote, without_hash_comments};
 use gantrycd_checks::scope_fix::{NewScopes, add_scopes, scope_block};
+use gantrycd_claims::Environment;
 use gantrycd_identity::Arn;
 use gantrycd_inputs::project::normalize;
 use gantrycd_plan::{GapReason, LazyStack, ProviderLogin, ScopeKey};
@@ -262,7 +263,7 @@ impl<'a> ScopeEvidence<'a> {
         let (first, _) = shown.first()?;
         let is_alike = |other: &LazyStack| {
             stack.origin.suffix() == other.origin.suffix()
-                && environment_words(&stack.name) == environment_words(&other.name)
+                && Environment::of(&stack.name) == Environment::of(&other.name)
         };
         let is_certain = shown.iter().all(|(id, _)| id == first)
             && (self.own_profile(stack, login).is_some()
@@ -273,7 +274,7 @@ impl<'a> ScopeEvidence<'a> {
 
 pub(super) fn environment_words(name: &str) -> BTreeSet<&str> {
     words(name)
-        .filter(|word| is_environment_word(word))
+        .filter(|word| Environment::of(word).is_known())
         .collect()
 }
 

@@ -11,6 +11,7 @@ mod assumed_states;
 mod bases;
 mod behind;
 mod brevity;
+mod competing_owners;
 mod defaults;
 mod deployed;
 mod destroyed_lists;

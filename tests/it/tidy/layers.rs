@@ -111,8 +111,8 @@ const CLAIM_FOLDERS: &[&str] = &[
 /// The layers within `engine/analysis`, from lowest to highest.
 const ANALYSIS_FOLDERS: &[&str] = &[
     "model",
-    "sole_owner",
     "scopes",
+    "hidden_copies",
     "snapshot",
     "harm",
     "revision",

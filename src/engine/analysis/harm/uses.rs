@@ -12,13 +12,13 @@ mod result_users;
 mod searches;
 mod second_matches;
 
-pub(crate) use assumed_links::{ChangedObject, settle_link};
+pub(crate) use assumed_links::UncertainLink;
 pub(crate) use configured_ids::find_unknown_uses;
 pub use configured_ids::{
     configured_uses, find_configured_losses, known_configured_losses, prepare_users,
 };
 pub(crate) use harm::find_harmed_users;
-pub(crate) use id_users::{IdUsers, rate_permission};
+pub(crate) use id_users::IdUsers;
 pub(crate) use needed_rows::users_of;
 pub use needed_rows::{find_deletion_blocker, is_needed_by_others, row_coverage};
 pub(crate) use searches::{has_blocks_of_type, waiting_for_tags};

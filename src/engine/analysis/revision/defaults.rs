@@ -19,7 +19,7 @@ use gantrycd_base::versions::Versions;
 use gantrycd_claims::RowOrStack;
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::{Assumptions, StackId, StackInput};
-use gantrycd_language::eval::value_to_json;
+use gantrycd_language::eval::{Location, value_to_json};
 use gantrycd_plan::predict::{deciding_variables, is_default_in_use, is_value_confirmed_by_state};
 use gantrycd_plan::{Action, LazyStack, ResolvedRow, Stack};
 use rayon::prelude::*;
@@ -44,9 +44,10 @@ pub(super) fn confirm_older_defaults(
             old: current.stacks.lazy(*id),
             new: old,
         };
-        let used_defaults = confirm(current, stacks, |before, after| {
+        let mut used_defaults = confirm(current, stacks, |before, after| {
             becomes_uncertain(before, after) || gets_unknown_id(before, after)
         });
+        used_defaults.extend(list_source_variables(old));
         (!used_defaults.is_empty()).then_some((
             old.id,
             Assumptions {
@@ -58,6 +59,34 @@ pub(super) fn confirm_older_defaults(
     confirmed.collect()
 }
 
+/// Lists the variables whose defaults select a module, as in `source = "../kinds/${var.kind}"`,
+/// unless the state contradicts them by having a resource that the module doesn't declare.
+fn list_source_variables(stack: &LazyStack) -> Vec<Box<str>> {
+    let (Some(tree), Some(state)) = (&stack.tree, stack.real_state()) else {
+        return Vec::new();
+    };
+    let (root, mut names) = (tree.root_module(), Vec::new());
+    for call in root.computed_sources().keys() {
+        let addresses = state.managed_rows().map(|row| &row.address);
+        let mut inside =
+            addresses.filter(|it| it.module.steps().first().is_some_and(|it| *it.0 == **call));
+        if let Some(source) = root.calls.get(call).and_then(|it| it.attribute("source"))
+            && inside.all(|it| tree.find_resource(it).is_some())
+            && !stack.completeness.inputs.is_partial()
+        {
+            let is_in_source =
+                |it: &Location| it.path == source.file.path && source.value.span.contains(it.span);
+            let unset = root
+                .variables
+                .names()
+                .filter(|it| stack.input_variables.input(it).is_none());
+            let used = unset.filter(|it| root.find_final_uses("var", it).iter().any(is_in_source));
+            names.extend(used.map(Box::from));
+        }
+    }
+    names
+}
+
 /// Lists the variables whose defaults can be trusted in the current version of a stack.
 pub(super) fn find_confirmed_defaults(
     older: &OlderSnapshot,
@@ -65,7 +94,6 @@ pub(super) fn find_confirmed_defaults(
 ) -> BTreeSet<Box<str>> {
     let old = versions.old;
     let mut names = confirm(&older.current, versions, becomes_uncertain);
-    names.extend(find_new_deciding_variables(versions));
     // Include the defaults that `confirm_older_defaults` confirmed against the current version.
     names.extend(
         older
@@ -77,32 +105,7 @@ pub(super) fn find_confirmed_defaults(
     names
 }
 
-/// Lists the new variables that decide whether an existing object is kept, as in
-/// `count = var.create ? 1 : 0` or `name = var.name`. No state can confirm their defaults yet, but
-/// nothing suggests that the stack receives other values, so we assume that it uses them.
-fn find_new_deciding_variables(stacks: Versions<&LazyStack>) -> Vec<Box<str>> {
-    let Versions { old, new } = stacks;
-    let is_new = |name: &str| {
-        is_new_variable(old, name)
-            && !new.completeness.inputs.is_partial()
-            && new.input_variables.input(name).is_none()
-    };
-    let mut variables = new.module().into_iter().flat_map(|it| it.variables.names());
-    if !is_predicted(stacks) || !variables.any(is_new) {
-        return Vec::new();
-    }
-    let new = new.force().temporary();
-    let mut uncertain: Vec<_> = new.rows.indices().take(new.record_count()).collect();
-    uncertain.retain(|id| {
-        let extras = &new.rows.unpack_all()[*id].extras;
-        extras.uncertainty.is_some() || extras.replacement_uncertainty.is_some()
-    });
-    let mut names = deciding_variables(&new, &uncertain, &[]);
-    names.retain(|name| is_new(name));
-    names
-}
-
-/// Lists the new variables whose assumed defaults may be why `party` changes. A Terragrunt unit has
+/// Lists the variables whose unconfirmed defaults may be why `party` changes. A Terragrunt unit has
 /// none, because its defaults are more than an assumption.
 pub fn list_assumed_defaults(snapshot: &Snapshot, party: RowOrStack) -> Vec<Box<str>> {
     let older = (snapshot.revision.as_ref()).and_then(|it| it.edited.get(&party.stack));
@@ -115,6 +118,12 @@ pub fn list_assumed_defaults(snapshot: &Snapshot, party: RowOrStack) -> Vec<Box<
     if let Some(row) = party.row().filter(|_| !names.is_empty()) {
         let deciding = deciding_variables(snapshot.stack(row), &[row.row], &[]);
         names.retain(|name| deciding.contains(name));
+    }
+    if party
+        .row()
+        .is_some_and(|row| !snapshot.address(row).module.steps().is_empty())
+    {
+        names.extend(list_source_variables(old));
     }
     names
 }
@@ -201,7 +210,7 @@ fn confirm(
     names.extend(find_uncertain_variables(&old, &new, is_open, &edits));
     names.retain(|name| {
         new.input_variables.needs_confirmation(name)
-            && (is_new_in_unit(&old, name) || is_default_in_use(&old, name))
+            && (is_new_variable(&old, name) || is_default_in_use(&old, name))
     });
     names
 }
@@ -223,20 +232,17 @@ fn find_uncertain_variables(
     let mut names = deciding_variables(new, &uncertain, &edits.outputs);
     // The state has to pin down the value. Two values that produced the same state before the edit
     // may produce different results after it.
-    names.retain(|name| is_new_in_unit(old, name) || is_value_confirmed_by_state(old, name));
+    names.retain(|name| is_new_variable(old, name) || is_value_confirmed_by_state(old, name));
     names
 }
 
-/// Whether `old` is a Terragrunt unit whose module didn't declare the variable yet. Units receive
-/// their values through `inputs`, so we don't expect a pipeline to override a variable that was
-/// just added.
-fn is_new_in_unit(old: &Stack, name: &str) -> bool {
-    old.unit.is_some() && !old.completeness.inputs.is_partial() && is_new_variable(old, name)
-}
-
+/// Whether the root module of `old` didn't declare the variable yet. No state can confirm its default,
+/// but unless something suggests that the stack receives other values, we assume that it is used.
 fn is_new_variable(old: &StackInput, name: &str) -> bool {
     let mut root = old.module().into_iter();
-    old.has_all_files() && root.any(|root| !root.variables.contains(name))
+    old.has_all_files()
+        && !old.completeness.inputs.is_partial()
+        && root.any(|root| !root.variables.contains(name))
 }
 
 /// Lists the variables whose default was edited, or whose edited value could still be overridden by

@@ -16,7 +16,7 @@
 
 mod unresolved_reads;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_claims::{AffectedConsumer, HarmUncertainty, SharedKey, WeakUse, output_readers};
 use gantrycd_inputs::project::{StackId, StateAddress};
@@ -25,27 +25,52 @@ use gantrycd_plan::LazyStack;
 
 use super::OlderSnapshot;
 use crate::harm::conflicts::find_conflicts;
-use crate::revision::former_objects::FormerAddress;
-use crate::revision::stack_edit::{ConsumersByAddress, to_affected_consumer};
+use crate::revision::affected::{Affected, FormerAddress, ObjectChange, to_affected_consumer};
 use crate::snapshot::Snapshot;
 use unresolved_reads::list_possible_readers;
 
-pub(super) fn find_former_outputs(
-    older: &OlderSnapshot,
-    reviewed: &Snapshot,
-    owner: StackId,
-) -> ConsumersByAddress {
-    let facts = reviewed.claims.facts(owner);
-    let old = &older.revision.edited[&owner];
-    let old_outputs = older.snapshot.claims.facts(old.id).outputs.planned();
-    let mut deleted: BTreeSet<_> = old_outputs
-        .filter(|name| facts.outputs.will_lack(name))
-        .collect();
-    deleted.extend(list_deleted_from_unit(old, reviewed.stacks.lazy(owner)));
-    let mut found = ConsumersByAddress::new();
-    if deleted.is_empty() {
-        return found;
+pub(super) fn add_former_outputs(older: &OlderSnapshot, reviewed: &Snapshot, found: &mut Affected) {
+    let revision = &older.revision;
+    let list_outputs = |old: &LazyStack| older.snapshot.claims.facts(old.id).outputs.planned();
+    let mut deleted = BTreeMap::<_, BTreeSet<_>>::new();
+    for (&owner, old) in &revision.edited {
+        let outputs = &reviewed.claims.facts(owner).outputs;
+        let names = list_outputs(old).filter(|name| outputs.will_lack(name));
+        deleted.insert(
+            owner,
+            names
+                .chain(list_deleted_from_unit(old, reviewed.stacks.lazy(owner)))
+                .collect(),
+        );
     }
+    let abandoned = revision
+        .deleted
+        .values()
+        .filter(|it| revision.relocated_stacks(it.id).is_empty());
+    deleted.extend(abandoned.map(|old| (old.id, list_outputs(old).collect())));
+    deleted.retain(|_, names| !names.is_empty());
+    let mut possible = list_possible_readers(older, reviewed, &deleted);
+    for (&owner, names) in &deleted {
+        let mut readers = possible.remove(&owner).unwrap_or_default();
+        let mut change = ObjectChange::StackDeleted;
+        if revision.edited.contains_key(&owner) {
+            change = ObjectChange::Leaving;
+            add_known_readers(reviewed, owner, names, &mut readers);
+        }
+        for (name, consumer) in readers {
+            found.add(owner, change, FormerAddress::Output(name.into()), consumer);
+        }
+    }
+}
+
+/// Adds the stacks that read a `deleted` output from the known state address of `owner`.
+fn add_known_readers<'a>(
+    reviewed: &'a Snapshot,
+    owner: StackId,
+    deleted: &BTreeSet<&str>,
+    readers: &mut Vec<(&'a str, AffectedConsumer)>,
+) {
+    let facts = reviewed.claims.facts(owner);
     // Skip consumers whose plans fail, since they already have a finding.
     let keys = facts.state.addresses().cloned().map(SharedKey::State);
     let conflicts: Vec<_> = keys
@@ -63,7 +88,6 @@ pub(super) fn find_former_outputs(
         .flat_map(|it| it.consumer_stacks())
         .chain([owner])
         .collect();
-    let mut readers = list_possible_readers(older, reviewed, owner, &deleted);
     readers.retain(|(_, consumer)| !skipped.contains(&consumer.party.stack));
     for state in facts.state.addresses() {
         for (name, stacks) in output_readers(&reviewed.claims, state) {
@@ -78,13 +102,6 @@ pub(super) fn find_former_outputs(
             }
         }
     }
-    for (name, consumer) in readers {
-        found
-            .entry(FormerAddress::Output(name.into()))
-            .or_default()
-            .push(consumer);
-    }
-    found
 }
 
 /// Lists the outputs that the change deletes from the readable files of a Terragrunt unit that also

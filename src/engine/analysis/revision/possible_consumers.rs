@@ -14,28 +14,26 @@
 //! planned again, so the cost depends on the size of the change rather than the size of the
 //! workspace.
 
-use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_base::versions::Versions;
 use gantrycd_claims::{
-    NameOwner, NamingBlock, OwnerlessReader, list_blocks_declaring, list_blocks_mentioning,
-    list_blocks_with_id, list_ownerless_readers, select_readers_of_name,
+    NameOwner, Owners, User, list_objects_named, list_uses_of_name, may_mean_in_same_scope,
 };
 use gantrycd_identity::placeholder::UNKNOWN_PART;
-use gantrycd_identity::{Address, CLOUDS, ProviderRules, ResourceType};
+use gantrycd_identity::{Address, CLOUDS, ProviderRules, ResourceType, find_ids};
 use gantrycd_inputs::project::{AssumedScopes, StackId};
 use gantrycd_plan::assumed::ChangedValues;
-use gantrycd_plan::uses::WrittenObject;
+use gantrycd_plan::uses::{ObjectName, WrittenObject};
 use gantrycd_plan::{LazyStack, Place, PlaceMatch, PlaceScope};
 use rayon::prelude::*;
 
 use super::OlderSnapshot;
-use super::searches::{list_candidates, list_changed_objects, list_searches};
+use super::searches::{list_affected_objects, list_candidates, list_searches};
 use crate::harm::uses::configured_uses;
+use crate::hidden_copies::{has_hidden_copy, may_declare_name};
 use crate::scopes::{ProviderUse, ScopeGroups};
 use crate::snapshot::Snapshot;
-use crate::sole_owner::{may_declare_name, may_have_own_copy};
 
 /// Returns the scopes to assume for the owners of changed objects and for their possible consumers.
 pub(super) fn find_assumed_scopes(older: &OlderSnapshot) -> AssumedScopes {
@@ -68,12 +66,11 @@ pub(super) fn find_assumed_scopes(older: &OlderSnapshot) -> AssumedScopes {
         stacks_by_scope: group_by_scope(&older.current),
         groups: ScopeGroups::default(),
     };
-    let ownerless = LazyCell::new(|| list_ownerless_readers(&older.current.claims));
     // Editing a shared module changes the same name in many stacks, so process each name once.
     let mut seen = BTreeSet::new();
     for name in changes.iter().flat_map(|it| &it.names) {
         if seen.insert(name.owner.name) {
-            search.pair_by_name(name, search.list_mentions(name, &ownerless));
+            search.pair_by_name(name);
         }
     }
     let searchable: Vec<_> = changes.into_iter().flat_map(|it| it.searchable).collect();
@@ -121,14 +118,9 @@ impl<'a> ChangedBlocks<'a> {
                         .is_empty()
             });
         }
-        let replaced = old
-            .written_objects()
-            .iter()
-            .filter(|it| lost.contains(&it.address));
-        let retagged = list_changed_objects(old, new).chain(list_changed_objects(new, old));
         Self {
             names,
-            searchable: retagged.chain(replaced).collect(),
+            searchable: list_affected_objects(stacks, |it| lost.contains(it)).collect(),
         }
     }
 }
@@ -138,11 +130,8 @@ impl<'a> ChangedBlocks<'a> {
 fn list_lost(older: &OlderSnapshot, stacks: Versions<&LazyStack>) -> BTreeSet<Address> {
     let Versions { old, new } = stacks;
     let names = |it: &LazyStack| -> BTreeSet<_> {
-        it.argument_ids()
-            .declared
-            .iter()
-            .map(|it| it.name.id)
-            .collect()
+        let declared = it.argument_ids().declared.iter();
+        declared.map(|it| (it.name.id, it.name.words)).collect()
     };
     let may_lose = match new.state {
         Some(_) => !old.has_same_changes(new) || names(old) != names(new),
@@ -211,95 +200,73 @@ struct ConsumerSearch<'a> {
     groups: ScopeGroups,
 }
 
-/// The provider configuration, account and region of a block that declares or uses an object.
-struct Site {
-    provider: ProviderUse,
-    place: Place,
-}
-
 impl<'a> ConsumerSearch<'a> {
     /// Lists the blocks that would refer to a changed object if they turned out to share its
-    /// account and region.
-    fn list_mentions(
-        &self,
-        name: &ChangedName,
-        ownerless: &[OwnerlessReader],
-    ) -> Vec<NamingBlock<'a>> {
-        let current = &self.older.current;
-        let configured = configured_uses(current);
-        let mut mentions = list_blocks_mentioning(&current.claims, name.owner, configured);
-        mentions.extend(select_readers_of_name(ownerless, &name.owner.name));
+    /// account.
+    fn list_mentions(&self, name: &ChangedName) -> Vec<User<'a>> {
+        let (claims, configured) = (
+            &self.older.current.claims,
+            configured_uses(&self.older.current),
+        );
+        let users = list_uses_of_name(claims, name.owner.name.id, configured);
+        let mut users = Vec::from_iter(
+            users.filter(|it| may_mean_in_same_scope(claims, it, name.owner, configured)),
+        );
         // Cached state only keeps the hash of an ARN, so we have to complete the ID with each
         // consumer's own account and look for that.
         if let Some(id) = name.unscoped_id {
             for (scope, stacks) in &self.stacks_by_scope {
-                let blocks = list_blocks_with_id(
-                    &current.claims,
-                    &id.replace(UNKNOWN_PART, scope),
-                    configured,
-                );
-                mentions.extend(
-                    blocks
-                        .into_iter()
-                        .filter(|it| stacks.contains(&it.party.stack)),
-                );
+                let is_in_scope =
+                    |it: &User| it.mention().is_some_and(|(it, _)| stacks.contains(&it));
+                find_ids(&id.replace(UNKNOWN_PART, scope), &mut |id, _| {
+                    users.extend(list_uses_of_name(claims, id, configured).filter(is_in_scope));
+                });
             }
         }
-        mentions.retain(|it| is_undecided(it.place, name.owner.name.place));
-        mentions
+        users
     }
 
-    fn pair_by_name(&mut self, name: &ChangedName, mut mentions: Vec<NamingBlock>) {
-        let &ChangedName {
-            provider, owner, ..
-        } = name;
-        let [base, current] = [&self.older.snapshot, &self.older.current];
-        if mentions.is_empty() {
-            return;
-        }
-        let declarations: Vec<_> = [base, current]
-            .into_iter()
-            .flat_map(|snapshot| {
-                list_blocks_declaring(&snapshot.claims, &owner.name, configured_uses(snapshot))
-                    .map(move |it| (snapshot, it))
-            })
-            .collect();
-        let declaring: BTreeSet<_> = declarations.iter().map(|(_, it)| it.party.stack).collect();
-        mentions.retain(|it| !declaring.contains(&it.party.stack));
-        if mentions.is_empty() {
-            return;
-        }
-        let to_site = |snapshot: &Snapshot, it: &NamingBlock| {
-            let address = match it.block {
-                Some(block) => Address::parse(&block.address),
-                None => it.party.row().map(|row| snapshot.address(row).clone()),
+    fn pair_by_name(&mut self, name: &ChangedName) {
+        let (provider, wanted, current) = (name.provider, name.owner.name, &self.older.current);
+        let consumers = self.list_mentions(name).into_iter().filter_map(|user| {
+            let (stack, address, place) = match user {
+                User::Mention(row, it, _) => {
+                    (row.stack, Some(current.address(row).clone()), it.place)
+                }
+                User::Argument(party, it, _) => {
+                    (party.stack, Address::parse(&it.block.address), it.place)
+                }
+                _ => return None,
             };
-            self.to_site(
-                snapshot.stacks.lazy(it.party.stack),
-                provider,
-                address.as_ref(),
-                it.place,
-            )
+            let stack = is_undecided(place, wanted.place).then(|| current.stacks.lazy(stack))?;
+            self.find_use(stack, provider, address.as_ref(), place)
+        });
+        let consumers: Vec<_> = consumers.collect();
+        if consumers.is_empty() {
+            return;
+        }
+        let anywhere = ObjectName {
+            place: Place::default(),
+            ..wanted
         };
-        let owners: Vec<_> = declarations
-            .iter()
-            .filter_map(|(snapshot, it)| to_site(snapshot, it))
-            .collect();
-        let consumers: Vec<_> = mentions
-            .iter()
-            .filter_map(|it| to_site(current, it))
-            .collect();
+        let mut owners = Vec::new();
+        for snapshot in [&self.older.snapshot, current] {
+            let named = list_objects_named(&snapshot.claims, wanted.id, configured_uses(snapshot));
+            // An object in a module that couldn't be read may be of any type.
+            for it in named.filter(|it| {
+                anywhere.is_interchangeable_with(&it.name) || !it.name.words.is_known()
+            }) {
+                let stack = snapshot.stacks.lazy(it.stack());
+                let address = match it.block {
+                    Some(block) => Address::parse(&block.address),
+                    None => it.row.map(|row| stack.force().address(row).clone()),
+                };
+                owners.extend(self.find_use(stack, provider, address.as_ref(), it.name.place));
+            }
+        }
         let (old, address) = &name.resource;
         let text = old.force().find_object_name(address);
-        let may_declare = |stack: &LazyStack| {
-            declaring.contains(&stack.id)
-                || may_declare_name(
-                    stack,
-                    &current.registry,
-                    &address.resource_type,
-                    text.as_deref(),
-                )
-        };
+        let may_declare = |it: &LazyStack| may_declare_name(it, &address.resource_type, &text);
         for consumer in consumers {
             self.pair(provider, &consumer, &owners, may_declare);
         }
@@ -308,75 +275,62 @@ impl<'a> ConsumerSearch<'a> {
     fn pair_by_tags(&mut self, changed: &[&WrittenObject]) {
         let base = &self.older.snapshot;
         let types = changed.iter().map(|it| it.object_type).collect();
-        for stack in base.stacks.iter_lazy() {
-            for search in list_searches(stack, &types) {
-                if changed
-                    .iter()
-                    .any(|it| search.finds(it) && is_undecided(search.place, it.place))
-                    && let Some(provider) = find_cloud(search.search_type.finds)
-                    && let Some(consumer) =
-                        self.to_site(stack, provider, Some(&search.address), search.place)
-                {
-                    let owners: Vec<_> = list_candidates(base, search)
-                        .into_iter()
-                        .filter(|(_, it)| search.finds(it))
-                        .filter_map(|(id, it)| {
-                            self.to_site(
-                                base.stacks.lazy(id),
-                                provider,
-                                Some(&it.address),
-                                it.place,
-                            )
-                        })
-                        .collect();
-                    if owners
-                        .iter()
-                        .all(|it| it.provider.stack != consumer.provider.stack)
-                    {
-                        self.pair(provider, &consumer, &owners, |stack| {
-                            stack.manages_type(search.search_type.finds)
-                                && stack.written_objects().iter().any(|it| search.may_find(it))
-                        });
-                    }
-                }
+        for (stack, search) in list_searches(base, &types) {
+            let finds = search.search_type.finds;
+            if changed
+                .iter()
+                .any(|it| search.finds(it) && is_undecided(search.place, it.place))
+                && let Some(provider) = find_cloud(finds)
+                && let Some(consumer) =
+                    self.find_use(stack, provider, Some(&search.address), search.place)
+            {
+                let found = list_candidates(base, search)
+                    .into_iter()
+                    .filter(|(_, it)| search.finds(it));
+                let owners = found.filter_map(|(id, it)| {
+                    self.find_use(base.stacks.lazy(id), provider, Some(&it.address), it.place)
+                });
+                self.pair(provider, &consumer, &Vec::from_iter(owners), |stack| {
+                    stack.manages_type(finds)
+                        && stack.written_objects().iter().any(|it| search.may_find(it))
+                });
             }
         }
     }
 
-    /// Proposes that `consumer` shares a scope with the `owners` it might reach, unless it is
-    /// already known to share an account and region with one of them. `may_declare` says whether
+    /// Proposes that `consumer` shares a scope with the `owners` it might reach, unless it is one of
+    /// them or is already known to share an account and region with one. `may_declare` says whether
     /// another stack could have the same object.
     fn pair(
         &mut self,
         provider: &'static str,
-        consumer: &Site,
-        owners: &[Site],
+        consumer: &ProviderUse,
+        owners: &[ProviderUse],
         may_declare: impl Fn(&LazyStack) -> bool,
     ) {
-        if owners
-            .iter()
-            .all(|it| consumer.place.compare(it.place) != PlaceMatch::Same)
+        let stacks = &self.older.current.stacks;
+        let is_settled = |it: &ProviderUse| {
+            it.stack == consumer.stack || consumer.place.compare(it.place) == PlaceMatch::Same
+        };
+        if !owners.iter().any(is_settled)
+            && let Some(stack) = stacks.get_lazy(consumer.stack)
         {
             let reachable = owners
                 .iter()
                 .filter(|it| is_undecided(consumer.place, it.place));
-            let stacks = &self.older.current.stacks;
-            self.groups.pair(
-                provider,
-                &consumer.provider,
-                reachable.map(|it| &it.provider),
-                |owner| may_have_own_copy(stacks, consumer.provider.stack, owner, &may_declare),
-            );
+            let has_copy = |it: &Owners| has_hidden_copy(stacks, stack, it, provider, &may_declare);
+            self.groups
+                .pair(provider, consumer, &Vec::from_iter(reachable), has_copy);
         }
     }
 
-    fn to_site(
+    fn find_use(
         &self,
         stack: &LazyStack,
         provider: &str,
         address: Option<&Address>,
         place: Place,
-    ) -> Option<Site> {
+    ) -> Option<ProviderUse> {
         let login = stack.find_login(provider, address)?;
         let id = self.older.revision.successor(stack.id).unwrap_or(stack.id);
         let mut provider = match self.older.find_versions(id) {
@@ -386,7 +340,7 @@ impl<'a> ConsumerSearch<'a> {
         if let Some(address) = address {
             provider.add_recorded_scope(stack, address);
         }
-        Some(Site { provider, place })
+        Some(provider)
     }
 }
 

@@ -52,108 +52,82 @@ pub(super) fn resolve_searches<'a>(
     let mut changed = Vec::new();
     for (&id, old) in &older.revision.edited {
         let new = older.current.stacks.lazy(id);
-        let objects = list_changed_objects(old, new).chain(list_changed_objects(new, old));
-        let replaced = old
-            .written_objects()
-            .iter()
-            .filter(|it| lost.contains(&(id, &it.address)));
-        changed.extend(objects.chain(replaced).map(|object| (id, object)));
+        let objects = list_affected_objects(Versions { old, new }, |it| lost.contains(&(id, it)));
+        changed.extend(objects.map(|object| (id, object)));
     }
     let types: BTreeSet<_> = changed.iter().map(|(_, it)| it.object_type).collect();
     let mut resolved = Vec::new();
-    for reader in older.snapshot.stacks.iter_lazy() {
-        for search in list_searches(reader, &types) {
-            let edits: Vec<_> = changed
-                .iter()
-                .filter(|(_, object)| search.finds(object))
-                .collect();
-            if !edits.is_empty()
-                && let Some(result) = resolve(&older.snapshot, search)
-                && result.owner != reader.id
-                && let Some(reader_today) = older.revision.successor(reader.id)
-                && let Some(owner) = older.revision.successor(result.owner)
-            {
-                // When a lookup returns a list, we can't tell which ID belongs to which object.
-                // That only stops mattering if all of the objects change.
-                let has_clear_ids = !search.search_type.is_list
-                    || result
-                        .objects
-                        .iter()
-                        .all(|address| edits.iter().any(|(_, it)| it.address == **address));
-                let recorded_ids = if has_clear_ids {
-                    result.pair_recorded_ids(&older.snapshot, reader, search)
-                } else {
-                    Vec::new()
-                };
-                resolved.push(ResolvedSearch {
-                    reader: reader_today,
-                    address: &search.address,
-                    owner,
-                    read: result.read,
-                    recorded_ids,
-                    edited: edits.iter().map(|(stack, _)| *stack).collect(),
-                });
-            }
+    for (reader, search) in list_searches(&older.snapshot, &types) {
+        let edits = Vec::from_iter(changed.iter().filter(|(_, object)| search.finds(object)));
+        if !edits.is_empty()
+            && let Some((owner, objects, read)) = resolve(&older.snapshot, search)
+            && owner != reader.id
+            && let Some(reader_today) = older.revision.successor(reader.id)
+            && let Some(owner) = older.revision.successor(owner)
+        {
+            // When a lookup returns a list, we can't tell which ID belongs to which object. That
+            // only stops mattering if all of the objects change.
+            let is_edited =
+                |address: &&Address| edits.iter().any(|(_, it)| it.address == **address);
+            let has_clear_ids = !search.search_type.is_list || objects.iter().all(is_edited);
+            let ids = has_clear_ids.then(|| list_recorded_ids(&older.snapshot, reader, search));
+            // A lookup for a single object may still record several IDs for it.
+            let ids = ids.flatten().filter(|it| {
+                objects.len()
+                    == if search.search_type.is_list {
+                        it.len()
+                    } else {
+                        1
+                    }
+            });
+            resolved.push(ResolvedSearch {
+                reader: reader_today,
+                address: &search.address,
+                owner,
+                read,
+                recorded_ids: objects
+                    .into_iter()
+                    .cycle()
+                    .zip(ids.unwrap_or_default())
+                    .collect(),
+                edited: edits.iter().map(|(stack, _)| *stack).collect(),
+            });
         }
     }
     resolved
 }
 
-/// The result of a lookup, as predicted from the configuration.
-struct WrittenResult<'a> {
-    owner: StackId,
-    objects: Vec<&'a Address>,
-    read: AssumedRead,
+/// Returns the IDs that a lookup recorded in the state of `reader`, unless one of them has a known
+/// owner.
+fn list_recorded_ids(
+    snapshot: &Snapshot,
+    reader: &LazyStack,
+    search: &WrittenSearch,
+) -> Option<Vec<IdHash>> {
+    let (position, row) = reader.find_record(&search.address)?;
+    let lookup = RowRef {
+        stack: reader.id,
+        row: position.into(),
+    };
+    let ids = row.attributes.mentioned_ids().map(|it| it.id);
+    owners_found_by(&snapshot.claims, lookup)
+        .is_empty()
+        .then(|| ids.collect())
 }
 
-impl<'a> WrittenResult<'a> {
-    /// Pairs the matched objects with the IDs that the lookup recorded in the state of `reader`.
-    /// Returns an empty list unless that state has the expected number of results, none of which
-    /// has a known owner yet.
-    fn pair_recorded_ids(
-        &self,
-        snapshot: &Snapshot,
-        reader: &LazyStack,
-        search: &WrittenSearch,
-    ) -> Vec<(&'a Address, IdHash)> {
-        if reader.state.is_none() {
-            return Vec::new();
-        }
-        let records = reader.temporary_records();
-        let Some((row, record)) = records
-            .unpack_all()
-            .iter()
-            .enumerate()
-            .find(|(_, it)| it.row.address == search.address)
-        else {
-            return Vec::new();
-        };
-        let ids: Vec<_> = record
-            .row
-            .attributes
-            .mentioned_ids()
-            .map(|it| it.id)
-            .collect();
-        // A lookup for a single object may still record several IDs for it.
-        let count = if search.search_type.is_list {
-            ids.len()
-        } else {
-            1
-        };
-        if count != self.objects.len()
-            || !owners_found_by(
-                &snapshot.claims,
-                RowRef {
-                    stack: reader.id,
-                    row: row.into(),
-                },
-            )
-            .is_empty()
-        {
-            return Vec::new();
-        }
-        self.objects.iter().copied().cycle().zip(ids).collect()
-    }
+/// Lists both versions of the objects whose tags or attributes an edit changes, and those that it
+/// removes according to `is_lost`.
+pub(super) fn list_affected_objects<'a>(
+    Versions { old, new }: Versions<&'a LazyStack>,
+    is_lost: impl Fn(&'a Address) -> bool,
+) -> impl Iterator<Item = &'a WrittenObject> {
+    let lost = old
+        .written_objects()
+        .iter()
+        .filter(move |it| is_lost(&it.address));
+    list_changed_objects(old, new)
+        .chain(list_changed_objects(new, old))
+        .chain(lost)
 }
 
 /// Lists the objects in `stack` that its `other` version either lacks or declares with different
@@ -197,31 +171,28 @@ pub(super) fn list_retagged(
     }
     let types: BTreeSet<_> = pairs.iter().map(|[it, _]| it.object_type).collect();
     let mut retagged = BTreeSet::new();
-    for reader in snapshot.stacks.iter_lazy().filter(|it| it.id != new.id) {
-        for search in list_searches(reader, &types) {
-            let changed = pairs
-                .iter()
-                .filter(|[before, after]| search.finds(before) != search.finds(after));
-            retagged.extend(changed.map(|[it, _]| it.address.clone()));
-        }
+    for (_, search) in list_searches(snapshot, &types).filter(|(it, _)| it.id != new.id) {
+        let changed = pairs
+            .iter()
+            .filter(|[before, after]| search.finds(before) != search.finds(after));
+        retagged.extend(changed.map(|[it, _]| it.address.clone()));
     }
     retagged
 }
 
-/// Lists all of a stack's lookups, provided that at least one is for one of `types`. Otherwise
-/// returns an empty list without evaluating the stack.
+/// Lists the lookups for any of `types`, each with its stack. Stacks that have none aren't evaluated.
 pub(super) fn list_searches<'a>(
-    stack: &'a LazyStack,
+    snapshot: &'a Snapshot,
     types: &BTreeSet<&str>,
-) -> &'a [WrittenSearch] {
-    let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
-    let blocks = modules.flat_map(|module| module.data_sources());
-    let mut searches = blocks.filter_map(|(_, it)| SearchType::find(it.base().block().label()?));
-    if !types.is_empty() && searches.any(|search| types.contains(search.finds)) {
-        stack.written_searches()
-    } else {
-        &[]
-    }
+) -> impl Iterator<Item = (&'a LazyStack, &'a WrittenSearch)> {
+    let stacks = snapshot.stacks.iter_lazy().filter(|stack| {
+        let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
+        let blocks = modules.flat_map(|module| module.data_sources());
+        let mut searches =
+            blocks.filter_map(|(_, it)| SearchType::find(it.base().block().label()?));
+        !types.is_empty() && searches.any(|search| types.contains(search.finds))
+    });
+    stacks.flat_map(|stack| stack.written_searches().iter().map(|it| (&**stack, it)))
 }
 
 /// Lists the objects in all stacks' configurations that a lookup may match.
@@ -243,9 +214,12 @@ pub(super) fn list_candidates<'a>(
     candidates
 }
 
-/// Predicts the result of a lookup from the configuration. Returns `None` unless the whole result
-/// belongs to a single stack, because different environments often reuse the same tags.
-fn resolve<'a>(snapshot: &'a Snapshot, search: &WrittenSearch) -> Option<WrittenResult<'a>> {
+/// Predicts the owner, objects and result of a lookup from the configuration. Returns `None` unless
+/// the whole result belongs to a single stack, because environments often reuse the same tags.
+fn resolve<'a>(
+    snapshot: &'a Snapshot,
+    search: &WrittenSearch,
+) -> Option<(StackId, Vec<&'a Address>, AssumedRead)> {
     let (mut found, undecided): (Vec<_>, Vec<_>) = list_candidates(snapshot, search)
         .into_iter()
         .partition(|(_, object)| search.finds(object));
@@ -260,21 +234,13 @@ fn resolve<'a>(snapshot: &'a Snapshot, search: &WrittenSearch) -> Option<Written
         .iter()
         .map(|(_, it)| find_id(snapshot.stacks.lazy(owner), &it.address));
     let attributes = search.to_attributes(ids.collect::<Option<_>>()?);
-    Some(WrittenResult {
-        owner,
-        objects: found.iter().map(|(_, it)| &it.address).collect(),
-        read: AssumedRead::BySearch(attributes.into()),
-    })
+    let objects = found.iter().map(|(_, it)| &it.address).collect();
+    Some((owner, objects, AssumedRead::BySearch(attributes.into())))
 }
 
 fn find_id(owner: &LazyStack, address: &Address) -> Option<IdHash> {
-    if owner.state.is_none() {
-        return Some(opaque_id(&owner.name, address));
+    match owner.state {
+        Some(_) => owner.find_record(address)?.1.own_ids().next(),
+        None => Some(opaque_id(&owner.name, address)),
     }
-    let records = owner.temporary_records();
-    let record = records
-        .unpack_all()
-        .iter()
-        .find(|it| it.row.address == *address)?;
-    record.row.own_ids().next()
 }

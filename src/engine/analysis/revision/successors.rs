@@ -146,8 +146,19 @@ impl StackPairs<'_> {
                 let is_its_module = old
                     .module()
                     .is_some_and(|it| old.unit.is_some() && it.directory == new.directory);
-                if percent >= 50 && !is_its_module && old.origin.suffix() == new.origin.suffix() {
-                    pairs.push(((percent, count_common_names(old, new)), old.id, new.id));
+                // The directory `envs/dev` may replace the workspace `svc@dev`.
+                let is_split = old.origin.suffix().is_some_and(|suffix| {
+                    new.origin.suffix().is_none() && new.directory.ends_with(suffix)
+                });
+                if percent >= 50
+                    && !is_its_module
+                    && (is_split || old.origin.suffix() == new.origin.suffix())
+                {
+                    pairs.push((
+                        (percent, is_split, count_common_names(old, new)),
+                        old.id,
+                        new.id,
+                    ));
                 }
             }
         }

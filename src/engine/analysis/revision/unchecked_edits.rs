@@ -359,7 +359,9 @@ fn find_file_effect(snapshot: &Snapshot, path: &Path) -> EditEffect {
 /// incomplete backends, to modules that no stack uses, and to shared variable files.
 pub(super) fn list_outside_blocks(snapshot: &Snapshot, files: &ChangedFiles) -> Vec<UncheckedEdit> {
     let revision = snapshot.revision.iter();
-    let deleted = revision.clone().flat_map(|it| &it.deleted_without_ids);
+    let deleted = revision
+        .clone()
+        .flat_map(|it| it.list_deleted_without_ids());
     let deleted = deleted.map(|id| UncheckedEdit {
         subject: id.name().to_owned(),
         stack: None,

@@ -10,10 +10,10 @@ use std::sync::Arc;
 use gantrycd_base::files::Overlay;
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::{StackId, StateAddress};
-use gantrycd_plan::LazyStack;
 use gantrycd_plan::moves::{MoveFingerprint, PastedBlock, select_declared};
+use gantrycd_plan::{GapReason, LazyStack};
 
-use crate::model::{AbandonedState, OrphanedUse, Retirements, TruncatedSearches};
+use crate::model::{AbandonedState, Retirements, TruncatedSearches};
 use crate::snapshot::bases::BaseRevisions;
 use crate::snapshot::edited_texts::EditedTexts;
 
@@ -49,13 +49,22 @@ pub struct Revision {
     /// The exceeded limits that may have kept objects out of the assumed states.
     pub(crate) truncated_assumptions: TruncatedSearches,
     pub(crate) retirements: Retirements,
-    pub orphaned_uses: Vec<OrphanedUse>,
-    /// The deleted stacks that manage objects with unknown IDs, so that their consumers can't all
-    /// be found.
-    pub(crate) deleted_without_ids: Vec<StackId>,
 }
 
 impl Revision {
+    /// Lists the deleted stacks that have no state and whose configuration doesn't reveal all of
+    /// their object IDs, so that some of their consumers can't be found.
+    pub(crate) fn list_deleted_without_ids(&self) -> impl Iterator<Item = StackId> {
+        let deleted = self.deleted.values().filter(|stack| {
+            let mut gaps = stack.outline.coverage.gaps.keys();
+            stack.state.is_none()
+                && stack.completeness.is_deployed()
+                && self.relocated_stacks(stack.id).is_empty()
+                && gaps.any(|reason| *reason != GapReason::UnsupportedProvider)
+        });
+        deleted.map(|it| it.id)
+    }
+
     /// Returns the current ID of a stack from the base revision, or `None` if it was deleted.
     pub fn successor(&self, older: StackId) -> Option<StackId> {
         self.successors.get(&older).copied().unwrap_or(Some(older))

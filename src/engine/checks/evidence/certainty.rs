@@ -44,7 +44,7 @@ pub(super) fn is_assumed(consumer: &AffectedConsumer) -> bool {
 }
 
 /// States why a consumer is taken to refer to the object or output, if that is an assumption.
-pub(super) fn describe_assumed_link(consumer: &AffectedConsumer) -> Option<FindingNote> {
+pub(crate) fn describe_assumed_link(consumer: &AffectedConsumer) -> Option<FindingNote> {
     let Confidence::Assumed(ambiguity) = consumer.confidence else {
         return None;
     };
@@ -64,6 +64,6 @@ pub(super) fn describe_assumed_link(consumer: &AffectedConsumer) -> Option<Findi
     };
     Some(
         FindingNote::from(format!("this assumes that {assumption}"))
-            .because("no other stack matches"),
+            .because("no other stack is a better match"),
     )
 }

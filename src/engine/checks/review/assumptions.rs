@@ -58,8 +58,8 @@ fn list_stacks<'a>(
         .filter_map(|party| snapshot.stacks.get_lazy(party.stack))
 }
 
-/// Lowers an error to a warning if it depends on the default of a variable that the change adds,
-/// which a pipeline may be about to override.
+/// Lowers an error to a warning if it depends on a default that no state confirms, such as that of
+/// a variable that the change adds.
 fn limit_to_assumed_defaults(snapshot: &Snapshot, finding: &mut Finding) {
     let causes = finding.conflict.as_ref().map(|it| &it.causes[..]);
     let causes = causes.unwrap_or(&finding.parties).iter();

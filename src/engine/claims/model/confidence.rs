@@ -17,13 +17,22 @@ pub enum Confidence {
     /// The consumer contains the object's name, in an attribute that refers to objects of that
     /// type.
     Named,
-    /// The match is ambiguous, but no other stack can own what the consumer refers to. Only the
-    /// comparison with a base revision makes this assumption.
+    /// The match is ambiguous, but the consumer loses whichever object it is likely to mean. Only
+    /// the comparison with a base revision makes this assumption.
     Assumed(Ambiguity),
     Possible(Ambiguity),
 }
 
 impl Confidence {
+    /// Rates a match that is ambiguous for `reason`.
+    pub fn uncertain(reason: Ambiguity, is_assumed: bool) -> Self {
+        if is_assumed {
+            Self::Assumed(reason)
+        } else {
+            Self::Possible(reason)
+        }
+    }
+
     /// Returns the stable name used in JSON output.
     pub fn as_str(self) -> &'static str {
         match self {

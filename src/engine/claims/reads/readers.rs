@@ -30,6 +30,7 @@ use crate::reads::aliases::alias_readers;
 use crate::reads::new_readers::new_readers;
 
 /// A `data` or `ephemeral` block that has read an object, or is about to.
+#[derive(Clone)]
 pub struct Reader<'a> {
     /// The data source's row, or its whole stack if the read isn't recorded in the state.
     pub party: RowOrStack,
@@ -40,9 +41,6 @@ pub struct Reader<'a> {
     /// the object that way.
     pub name: Option<LookupName>,
 }
-
-/// A data source whose object no known stack manages: its row, its type and the name it looks up.
-pub type OwnerlessReader<'a> = (RowRef, &'a str, &'a LookupName);
 
 /// Whether a new object takes over the name of a removed one.
 #[derive(PartialEq, Eq)]
@@ -135,34 +133,6 @@ pub fn is_broken(claims: &ClaimIndex, dependency: &StackDependency) -> bool {
         &readers_of(claims, claims.facts(owner.stack), owner.row, &key),
     );
     conflict.is_some_and(|it| it.parties().any(|party| party == dependency.reader))
-}
-
-/// Lists the recorded data sources that look up an object by name or ID that no known stack
-/// manages. Objects with a realm are skipped.
-pub fn list_ownerless_readers(claims: &ClaimIndex) -> Vec<OwnerlessReader<'_>> {
-    let mut readers = Vec::new();
-    for facts in claims.all_facts() {
-        for used in facts
-            .objects
-            .select(|key| key.is_reader && key.timing.is_recorded())
-        {
-            if let UseRole::Reader(reader) = &used.role
-                && let Some(name) = &reader.name
-                && used.realm.is_none()
-                && claims.managers_of(&used.key()).is_empty()
-            {
-                readers.push((
-                    RowRef {
-                        stack: facts.id,
-                        row: used.row,
-                    },
-                    &*used.address.resource_type,
-                    &**name,
-                ));
-            }
-        }
-    }
-    readers
 }
 
 /// Whether a resource instance destroys an object that holds data, and a new, empty object is

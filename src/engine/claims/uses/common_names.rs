@@ -30,26 +30,20 @@ const COMMON_NAME_THRESHOLD: usize = 16;
 pub(crate) type KnownMeanings =
     DashMap<usize, Vec<(RowOrStack, Option<Arc<LinkedBlock>>, Confidence)>>;
 
-/// Whether `owner`'s name is common and the cached results apply to it. They only apply to current
-/// objects in the workspace's own index.
+/// Whether `owner`'s name is common and the cached results apply to it. They only apply to the
+/// workspace's own index.
 pub(crate) fn has_common_name(
     claims: &ClaimIndex,
     owner: &NameOwner,
     configured: &ConfiguredUses,
 ) -> bool {
     let name = owner.name.id;
-    let stack = owner.facts.id;
     let count = claims.name_entries.with_hash(name.into()).len()
         + configured
             .names_with(name)
             .take(COMMON_NAME_THRESHOLD + 1)
             .count();
-    count > COMMON_NAME_THRESHOLD
-    && !claims.is_between_repositories
-    && claims.has_stack(stack)
-    && std::ptr::eq(claims.facts(stack), owner.facts)
-    // An older revision can have the same facts but different blocks.
-    && owner.block.is_none_or(|block| configured.names_in(stack, name).any(|it| it.block == *block))
+    count > COMMON_NAME_THRESHOLD && !claims.is_between_repositories
 }
 
 pub(crate) fn find_confidence_among_many(
@@ -66,7 +60,7 @@ pub(crate) fn find_confidence_among_many(
         .meanings
         .entry(std::ptr::from_ref(used.mention).addr())
         .or_insert_with(|| {
-            find_named_objects(claims, used, configured, None)
+            find_named_objects(claims, used, configured)
                 .into_iter()
                 .map(|(it, confidence)| (to_party(&it), it.block.cloned(), confidence))
                 .collect()

@@ -21,6 +21,9 @@ use crate::uses::references::{ExportedValueDependency, join_references};
 pub struct ConfiguredUses {
     arguments: HashIndex<IdArgument>,
     names: HashIndex<DeclaredName>,
+    /// See [`ArgumentIds::applied_uses`].
+    pub(crate) applied_uses: HashIndex<IdArgument>,
+    pub(crate) applied_names: HashIndex<DeclaredName>,
     /// The objects that stacks use through another stack's outputs or parameters, sorted by owner.
     pub exported: Vec<ExportedValueDependency>,
     pub(crate) meanings: KnownMeanings,
@@ -28,7 +31,7 @@ pub struct ConfiguredUses {
 
 /// Looks up items by ID hash. It shares each stack's list instead of copying it, so it is cheap to
 /// rebuild after an edit.
-struct HashIndex<T> {
+pub(crate) struct HashIndex<T> {
     lists: FxHashMap<StackId, Arc<[T]>>,
     /// Sorted triples of a hash, a stack and an index into that stack's list.
     entries: Vec<(IdHash, StackId, u32)>,
@@ -65,7 +68,7 @@ impl<T> HashIndex<T> {
         Self { lists, entries }
     }
 
-    fn with_hash(&self, id: IdHash) -> impl Iterator<Item = (StackId, &T)> {
+    pub(crate) fn with_hash(&self, id: IdHash) -> impl Iterator<Item = (StackId, &T)> {
         let rest = &self.entries[self.entries.partition_point(|entry| entry.0 < id)..];
         let entries = rest.iter().take_while(move |entry| entry.0 == id);
         entries.map(|(_, stack, position)| (*stack, &self.lists[stack][*position as usize]))
@@ -98,6 +101,8 @@ impl ConfiguredUses {
         Self {
             arguments: HashIndex::new(stacks, |ids| &ids.known, |it| it.mention.id),
             names: HashIndex::new(stacks, |ids| &ids.declared, |it| it.name.id),
+            applied_uses: HashIndex::new(stacks, |ids| &ids.applied_uses, |it| it.mention.id),
+            applied_names: HashIndex::new(stacks, |ids| &ids.applied_names, |it| it.name.id),
             exported: join_references(stacks, former, is_applied),
             meanings: KnownMeanings::default(),
         }

@@ -19,7 +19,7 @@ use arcstr::ArcStr;
 use gantrycd_identity::{IdHash, MentionKind};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
-use gantrycd_plan::uses::{IdArgument, LinkedBlock, RowMention};
+use gantrycd_plan::uses::{DeclaredName, LinkedBlock};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::index::ClaimIndex;
@@ -81,25 +81,12 @@ impl From<RowRef> for LinkEnd {
     }
 }
 
-/// Where a link's ID or name was found: in a resource instance's attributes, or in a configured
-/// argument.
-#[derive(Clone, Copy)]
-enum Source<'a> {
-    Row(&'a RowMention),
-    Argument(&'a IdArgument),
-}
-
 /// Returns the links to one resource instance's object, sorted by user.
 pub fn links_to_row(claims: &ClaimIndex, owner: RowRef, configured: &ConfiguredUses) -> Vec<Link> {
-    let users = users_of(claims, &object_of(claims, owner), configured);
-    let mut links = to_links(claims, users, &owner.into(), false);
+    let mut links = links_to_record(claims, owner, configured);
     let declared = configured.names_of(owner.stack).iter();
     for name in declared.filter(|name| name.row == Some(owner.row)) {
-        links.extend(links_to_name(
-            claims,
-            NameOwner::declared(claims.facts(owner.stack), name),
-            configured,
-        ));
+        links.extend(links_to_name(claims, owner.stack, name, configured));
     }
     merge_links(claims, links)
 }
@@ -115,20 +102,10 @@ pub fn links_to_stack(
     let names = facts.ids.owned.names.iter().map(|(row, _)| *row);
     let mut links = Vec::new();
     for row in ids.chain(names).collect::<FxHashSet<_>>() {
-        let owner = facts.row(row);
-        links.extend(to_links(
-            claims,
-            users_of(claims, &object_of(claims, owner), configured),
-            &owner.into(),
-            false,
-        ));
+        links.extend(links_to_record(claims, facts.row(row), configured));
     }
     for name in configured.names_of(stack) {
-        links.extend(links_to_name(
-            claims,
-            NameOwner::declared(facts, name),
-            configured,
-        ));
+        links.extend(links_to_name(claims, stack, name, configured));
     }
     merge_links(claims, links)
 }
@@ -144,66 +121,40 @@ pub fn links_to_blocks(
         .names_of(stack)
         .iter()
         .filter(|name| name.row.is_none() && is_wanted(&name.block));
-    let owners = declared.map(|name| NameOwner::declared(claims.facts(stack), name));
-    let mut links: Vec<_> = owners
-        .flat_map(|it| links_to_name(claims, it, configured))
-        .collect();
+    let mut links =
+        Vec::from_iter(declared.flat_map(|it| links_to_name(claims, stack, it, configured)));
     for used in configured.exported_from(stack.into()) {
         if is_wanted(&used.block) && may_share_objects(claims, stack, used.user.stack) {
             let owner = LinkEnd::new(used.owner, Some(&used.block));
-            let source = Source::Argument(&used.argument);
-            links.extend(to_link(
-                claims,
-                used.user.stack,
-                source,
-                owner,
-                (used.confidence, true),
-            ));
+            let user = User::Argument(used.user, &used.argument, used.confidence);
+            links.extend(to_link(claims, &user, owner, true));
         }
     }
     merge_links(claims, links)
 }
 
-fn links_to_name(claims: &ClaimIndex, owner: NameOwner, configured: &ConfiguredUses) -> Vec<Link> {
-    to_links(
-        claims,
-        users_of_name(claims, owner, configured),
-        &to_end(&owner),
-        true,
+fn links_to_record(claims: &ClaimIndex, owner: RowRef, configured: &ConfiguredUses) -> Vec<Link> {
+    let users = users_of(claims, &object_of(claims, owner), configured);
+    Vec::from_iter(
+        users
+            .iter()
+            .filter_map(|it| to_link(claims, it, owner.into(), false)),
     )
 }
 
-#[deny(clippy::wildcard_enum_match_arm)]
-fn to_links(
+fn links_to_name(
     claims: &ClaimIndex,
-    users: Vec<User>,
-    owner: &LinkEnd,
-    is_declared: bool,
+    stack: StackId,
+    name: &DeclaredName,
+    configured: &ConfiguredUses,
 ) -> Vec<Link> {
-    let links = users.into_iter().filter_map(|user| {
-        let (stack, source, confidence) = match user {
-            User::Mention(row, used, confidence) => (row.stack, Source::Row(used), confidence),
-            User::Argument(party, it, confidence) => {
-                (party.stack, Source::Argument(it), confidence)
-            }
-            // These are represented as duplicates, dependencies and overlaps rather than links.
-            User::Manager(_)
-            | User::IgnoredManager(_)
-            | User::Reader(_)
-            | User::Search(_)
-            | User::Content(..) => {
-                return None;
-            }
-        };
-        to_link(
-            claims,
-            stack,
-            source,
-            owner.clone(),
-            (confidence, is_declared),
-        )
-    });
-    links.collect()
+    let owner = NameOwner::declared(claims.facts(stack), name);
+    let users = users_of_name(claims, owner, configured);
+    Vec::from_iter(
+        users
+            .iter()
+            .filter_map(|it| to_link(claims, it, to_end(&owner), true)),
+    )
 }
 
 /// Returns all links in the workspace, sorted by user.
@@ -273,7 +224,7 @@ fn find_links(
         if let Some(owner) = used.owner.row().filter(|it| claims.has_stack(it.stack))
             && let Some(user) = as_user(claims, used, claims.facts(owner.stack), owner.row)
         {
-            links.extend(to_links(claims, vec![user], &owner.into(), false));
+            links.extend(to_link(claims, &user, owner.into(), false));
         }
     }
     merge_links(claims, links)
@@ -287,49 +238,41 @@ pub fn links_by_ids(
     configured: &ConfiguredUses,
     is_wanted: impl Fn(IdHash) -> bool,
 ) -> Vec<Link> {
-    let mut wanted: FxHashMap<IdHash, Vec<(NameUse, Source)>> = FxHashMap::default();
+    let mut wanted: FxHashMap<IdHash, Vec<(RowOrStack, User)>> = FxHashMap::default();
     let mut links = Vec::new();
     for &stack in stacks {
-        let rows = claims
-            .facts(stack)
-            .ids
-            .mentions
-            .iter()
-            .map(|used| (NameUse::in_row(stack, used), Source::Row(used)));
+        let facts = claims.facts(stack);
+        let rows = facts.ids.mentions.iter();
+        let rows = rows.map(|it| User::Mention(facts.row(it.row), it, rate_id_mention(it)));
         let arguments = configured.arguments_of(stack).iter();
-        let arguments = arguments.map(|it| (NameUse::in_argument(stack, it), Source::Argument(it)));
-        for (used, source) in rows
-            .chain(arguments)
-            .filter(|(used, _)| is_wanted(used.mention.id))
-        {
-            for (owner, confidence) in find_named_objects(claims, &used, configured, None) {
-                let evidence = (confidence, owner.block.is_some());
-                links.extend(to_link(claims, stack, source, to_end(&owner), evidence));
+        let arguments = arguments
+            .map(|it| User::Argument(RowOrStack { stack, row: it.row }, it, rate_id_argument(it)));
+        for user in rows.chain(arguments) {
+            let Some(used) = NameUse::in_user(&user).filter(|it| is_wanted(it.mention.id)) else {
+                continue;
+            };
+            for (owner, confidence) in find_named_objects(claims, &used, configured) {
+                let user = user.clone().with_confidence(confidence);
+                links.extend(to_link(
+                    claims,
+                    &user,
+                    to_end(&owner),
+                    owner.block.is_some(),
+                ));
             }
             if used.mention.is_id() {
                 wanted
                     .entry(used.mention.id)
                     .or_default()
-                    .push((used, source));
+                    .push((used.user, user));
             }
         }
     }
     for facts in claims.all_facts().take_while(|_| !wanted.is_empty()) {
         for &(row, id) in &facts.ids.owned.ids {
-            for (used, source) in wanted.get(&id).into_iter().flatten() {
-                let confidence = match source {
-                    Source::Row(used) => rate_id_mention(used),
-                    Source::Argument(argument) => rate_id_argument(argument),
-                };
-                if can_use_id(claims, used.user, facts, row, id) {
-                    let owner = facts.row(row).into();
-                    links.extend(to_link(
-                        claims,
-                        used.user.stack,
-                        *source,
-                        owner,
-                        (confidence, false),
-                    ));
+            for (party, user) in wanted.get(&id).into_iter().flatten() {
+                if can_use_id(claims, *party, facts, row, id) {
+                    links.extend(to_link(claims, user, facts.row(row).into(), false));
                 }
             }
         }
@@ -337,34 +280,33 @@ pub fn links_by_ids(
     links
 }
 
-/// Builds the link from `source` to `owner`. Returns `None` if the ID is only one of several values
-/// that the argument may have, or if the link exists neither now nor after the next apply.
-fn to_link(
-    claims: &ClaimIndex,
-    stack: StackId,
-    source: Source,
-    owner: LinkEnd,
-    (confidence, is_declared): (Confidence, bool),
-) -> Option<Link> {
-    // Without state, the configuration is the best evidence of what is deployed, so nothing is
-    // treated as new.
+/// Builds the link from `user` to `owner`. Returns `None` unless `user` certainly mentions an ID or
+/// name, either now or after the next apply.
+#[deny(clippy::wildcard_enum_match_arm)]
+fn to_link(claims: &ClaimIndex, user: &User, owner: LinkEnd, is_declared: bool) -> Option<Link> {
+    let confidence = user.confidence()?;
     let is_new = |stack| claims.facts(stack).state.is_known();
-    let (user, mention, is_read, is_recorded, is_planned) = match source {
-        Source::Row(used) => (
-            claims.facts(stack).row(used.row).into(),
+    let (user, mention, is_read, is_recorded, is_planned) = match *user {
+        User::Mention(row, used, _) => (
+            row.into(),
             &used.mention,
             used.is_read,
             used.action != Action::Create,
             used.action != Action::Destroy,
         ),
-        Source::Argument(argument) if argument.gap.is_some() => return None,
-        Source::Argument(it) => (
-            LinkEnd::new(RowOrStack { stack, row: it.row }, Some(&it.block)),
+        User::Argument(party, it, _) if it.gap.is_none() => (
+            LinkEnd::new(party, Some(&it.block)),
             &it.mention,
             it.is_read,
-            !is_new(stack) || it.is_exported || it.row.is_none() && !it.is_new,
+            !is_new(party.stack) || it.is_exported || it.row.is_none() && !it.is_new,
             true,
         ),
+        User::Argument(..)
+        | User::Manager(_)
+        | User::IgnoredManager(_)
+        | User::Reader(_)
+        | User::Search(_)
+        | User::Content(..) => return None,
     };
     let is_recorded = is_recorded && !(is_declared && is_new(owner.stack()));
     (is_recorded || is_planned).then(|| Link {

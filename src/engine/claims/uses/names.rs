@@ -32,6 +32,7 @@ use crate::index::{ClaimIndex, FactsChange};
 use crate::model::{Ambiguity, Confidence, RowOrStack, StackDependency};
 use crate::uses::common_names::{find_confidence_among_many, has_common_name};
 use crate::uses::configured::ConfiguredUses;
+use crate::uses::owners::{Access, find_owners};
 use crate::uses::users::User;
 
 /// If more objects in state share a name than this, the name can't be a unique generated ID, and a
@@ -51,6 +52,9 @@ pub(crate) struct NameUse<'a> {
     has_result: bool,
     /// See [`IdArgument::is_input`].
     is_input: bool,
+    /// The address of a data source whose result is in the state, if the mention comes from its
+    /// configuration.
+    applied_read: Option<&'a str>,
 }
 
 impl<'a> NameUse<'a> {
@@ -66,6 +70,7 @@ impl<'a> NameUse<'a> {
             is_recorded: used.action != Action::Create,
             has_result: used.is_read,
             is_input: false,
+            applied_read: None,
         }
     }
 
@@ -81,6 +86,16 @@ impl<'a> NameUse<'a> {
             is_recorded: false,
             has_result: false,
             is_input: argument.is_input,
+            applied_read: (argument.is_applied && argument.is_read)
+                .then_some(&argument.block.address),
+        }
+    }
+
+    pub(crate) fn in_user(user: &User<'a>) -> Option<Self> {
+        match *user {
+            User::Mention(row, used, _) => Some(Self::in_row(row.stack, used)),
+            User::Argument(party, argument, _) => Some(Self::in_argument(party.stack, argument)),
+            _ => None,
         }
     }
 }
@@ -90,10 +105,10 @@ impl<'a> NameUse<'a> {
 pub struct NameOwner<'a> {
     /// The facts of the stack that owns the object. They may come from the base revision.
     pub(crate) facts: &'a StackFacts,
-    pub(crate) row: Option<RowId>,
+    pub row: Option<RowId>,
     pub name: ObjectName,
     /// The block that declares the name, or `None` if the name comes from the state.
-    pub(crate) block: Option<&'a Arc<LinkedBlock>>,
+    pub block: Option<&'a Arc<LinkedBlock>>,
 }
 
 impl<'a> NameOwner<'a> {
@@ -153,23 +168,17 @@ pub(crate) fn update_names(claims: &mut ClaimIndex, changes: &[FactsChange]) {
 
 /// Resolves a mention to the objects in other stacks that it most likely refers to.
 ///
-/// `also` is an extra candidate that may be missing from the index. A mention of an ID is only
-/// matched against the predicted IDs of new objects here.
+/// A mention of an ID is only matched against the predicted IDs of new objects here.
 pub(crate) fn find_named_objects<'a>(
     claims: &'a ClaimIndex,
     used: &NameUse,
     configured: &'a ConfiguredUses,
-    also: Option<NameOwner<'a>>,
 ) -> Vec<(NameOwner<'a>, Confidence)> {
     let mut best = None;
     let mut winners = Vec::new();
-    let known = list_candidates(claims, used.mention.id, configured);
-    let others = known.filter(|owner| also.is_none_or(|also| !also.is_same(owner)));
+    let known = list_objects_named(claims, used.mention.id, configured);
     let has_too_many_owners = has_too_many_owners(claims, used.mention.id);
-    for owner in others
-        .chain(also)
-        .filter(|it| !has_too_many_owners || it.name.form != NameForm::Generated)
-    {
+    for owner in known.filter(|it| !has_too_many_owners || it.name.form != NameForm::Generated) {
         let Some((rank, confidence)) = rank_candidate(claims, used, &owner, configured) else {
             continue;
         };
@@ -195,53 +204,78 @@ pub(crate) fn find_named_objects<'a>(
     winners
 }
 
-/// Lists every object that a consumer's name or ID could refer to, however it ranks, along with how
-/// the two places compare. `also` is an extra candidate that may be missing from the index.
+/// An object that a consumer's name or ID could refer to.
+pub struct PossibleOwner {
+    pub stack: StackId,
+    pub confidence: Confidence,
+    /// Whether the object is known to be in the consumer's account and region, or its name is global.
+    pub is_in_place: bool,
+    /// The object's position among the extra candidates, if it is one of them.
+    pub position: Option<usize>,
+}
+
+/// Lists every object that a consumer's name or ID could refer to, without breaking ties. `also` has
+/// extra candidates that may be missing from the index. The list is empty if the consumer means an
+/// object in its own stack.
 pub fn list_possible_owners<'a>(
     claims: &'a ClaimIndex,
     user: &User,
     configured: &'a ConfiguredUses,
-    also: NameOwner<'a>,
-) -> Vec<(NameOwner<'a>, PlaceMatch)> {
-    let used = match *user {
-        User::Mention(row, used, _) => NameUse::in_row(row.stack, used),
-        User::Argument(party, argument, _) => NameUse::in_argument(party.stack, argument),
-        _ => return Vec::new(),
+    also: impl Iterator<Item = NameOwner<'a>>,
+) -> Vec<PossibleOwner> {
+    let Some(used) = NameUse::in_user(user) else {
+        return Vec::new();
     };
-    let candidates = list_candidates(claims, used.mention.id, configured)
-        .chain([also])
-        .filter(|owner| {
-            rank_candidate(claims, &used, owner, configured)
-                .is_some_and(|(rank, _)| rank.fit > Fit::None)
-        });
-    candidates
-        .map(|owner| (owner, compare_places(&used, &owner.name)))
-        .collect()
+    let applied = configured.applied_names.with_hash(used.mention.id);
+    let applied = applied.filter(|(stack, _)| claims.has_stack(*stack));
+    let applied = applied.map(|(stack, name)| NameOwner::declared(claims.facts(stack), name));
+    let indexed = list_objects_named(claims, used.mention.id, configured).chain(applied);
+    let all = indexed
+        .map(|it| (None, it))
+        .chain((0..).map(Some).zip(also));
+    let ranked = Vec::from_iter(all.filter_map(|(position, owner)| {
+        Some((
+            rank_candidate(claims, &used, &owner, configured)?,
+            position,
+            owner,
+        ))
+    }));
+    let best = ranked.iter().map(|((rank, _), ..)| *rank).max();
+    let mut winners = ranked.iter().filter(|((rank, _), ..)| Some(*rank) == best);
+    if winners.any(|(.., owner)| is_own(claims, &used, owner)) {
+        return Vec::new();
+    }
+    let fitting = ranked
+        .into_iter()
+        .filter(|((rank, _), ..)| rank.fit > Fit::None || Some(*rank) == best);
+    let to_owner = |((_, confidence), position, owner): (_, _, NameOwner)| PossibleOwner {
+        stack: owner.stack(),
+        confidence,
+        is_in_place: compare_places(&used, &owner.name) == PlaceMatch::Same,
+        position,
+    };
+    fitting.map(to_owner).collect()
 }
 
-/// Whether a name or ID that an object in `stack` had in the base revision still belongs to some
-/// object that consumers could find instead.
-pub fn has_object_with_former_name(
+/// Whether `user` could refer to `owner` by name if they turned out to share a scope (an account,
+/// project or subscription), but isn't known to.
+pub fn may_mean_in_same_scope(
     claims: &ClaimIndex,
-    stack: StackId,
-    name: &ObjectName,
+    user: &User,
+    mut owner: NameOwner,
     configured: &ConfiguredUses,
-    may_share_scope: impl Fn(StackId) -> bool,
 ) -> bool {
-    let mut ids = claims.facts(stack).ids.owned.ids.iter();
-    let mut candidates = list_candidates(claims, name.id, configured);
-    ids.any(|(_, id)| *id == name.id)
-        || candidates.any(|candidate| {
-            // Objects in a module that couldn't be read may be of any type.
-            let may_have_type = !name.words.is_known() || !candidate.name.words.is_known();
-            let is_in_reach = || {
-                name.is_global
-                    || name.place.compare(candidate.name.place) == PlaceMatch::Same
-                    || may_share_scope(candidate.facts.id)
-            };
-            name.is_interchangeable_with(&candidate.name) && is_in_reach()
-                || candidate.facts.id == stack && may_have_type
-        })
+    use Ambiguity::{OnlyText, OtherParent, UnknownScope, UnknownValues};
+    owner.name.place.scope = None;
+    NameUse::in_user(user).is_some_and(|used| {
+        matches!(
+            judge(claims, &used, &owner, configured),
+            Some((
+                _,
+                Confidence::Possible(UnknownScope | UnknownValues | OtherParent | OnlyText)
+            ))
+        ) && can_mean(claims, &used, &owner)
+    })
 }
 
 /// Whether `name` is supposedly a generated ID, but is shared by too many objects to identify one.
@@ -291,7 +325,7 @@ pub(crate) fn find_confidence_for(
     if has_common_name(claims, &owner, configured) {
         return find_confidence_among_many(claims, used, &owner, configured);
     }
-    let mut meant = find_named_objects(claims, used, configured, Some(owner)).into_iter();
+    let mut meant = find_named_objects(claims, used, configured).into_iter();
     Some(meant.find(|(other, _)| other.is_same(&owner))?.1)
 }
 
@@ -334,7 +368,8 @@ fn rank_candidate(
     Some((rank, confidence))
 }
 
-pub(crate) fn list_candidates<'a>(
+/// Lists the objects in all states and configurations that have a name or predicted ID.
+pub fn list_objects_named<'a>(
     claims: &'a ClaimIndex,
     id: IdHash,
     configured: &'a ConfiguredUses,
@@ -363,7 +398,7 @@ fn is_own(claims: &ClaimIndex, used: &NameUse, owner: &NameOwner) -> bool {
 
 /// Whether the mention could refer to `owner` at all. A link is ruled out by different servers,
 /// different realms, or a data source that has found some other object.
-pub(crate) fn can_mean(claims: &ClaimIndex, used: &NameUse, owner: &NameOwner) -> bool {
+fn can_mean(claims: &ClaimIndex, used: &NameUse, owner: &NameOwner) -> bool {
     let user = claims.facts(used.user.stack);
     let rows = used.user.row.zip(owner.row);
     let is_excluded = |(own, other)| {
@@ -371,12 +406,24 @@ pub(crate) fn can_mean(claims: &ClaimIndex, used: &NameUse, owner: &NameOwner) -
             || used.has_result
                 && has_found_other_object(user.uses_of_row(own), owner.facts.uses_of_row(other))
     };
-    !rows.is_some_and(is_excluded) && owner.facts.may_be_in_realm_of(owner.row, user)
+    let reads_other_stack = |address: &str| {
+        let others = claims
+            .dependencies_of(user.id)
+            .iter()
+            .filter(|it| it.owner.stack != owner.stack());
+        let mut reads = others
+            .filter_map(|it| it.reader.row)
+            .flat_map(|row| user.uses_of_row(row));
+        reads.any(|it| it.address.to_string() == address)
+    };
+    !rows.is_some_and(is_excluded)
+        && !used.applied_read.is_some_and(reads_other_stack)
+        && owner.facts.may_be_in_realm_of(owner.row, user)
 }
 
 /// Compares an object's type, place and parent with a mention. Returns `None` if the mention
 /// doesn't refer to this object.
-pub(crate) fn judge(
+fn judge(
     claims: &ClaimIndex,
     used: &NameUse,
     owner: &NameOwner,
@@ -435,7 +482,7 @@ fn is_same_parent(
     configured: &ConfiguredUses,
 ) -> bool {
     asked == parent.into()
-        || list_candidates(claims, parent, configured).any(|owner| {
+        || list_objects_named(claims, parent, configured).any(|owner| {
             let mut names = owner
                 .row
                 .into_iter()
@@ -465,7 +512,7 @@ fn knows_parent(
             || ids.any(|id| has_name(claims, user, id, configured))
     };
     has_name(claims, user, name, configured)
-        || list_candidates(claims, name, configured).any(is_known)
+        || list_objects_named(claims, name, configured).any(is_known)
 }
 
 /// Whether a stack mentions a name or owns an object with that name.
@@ -593,15 +640,13 @@ fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Confidence)>) {
     if !winners.iter().any(|(owner, _)| is_tie(owner)) {
         return;
     }
-    let stacks: BTreeSet<_> = winners.iter().map(|it| it.0.facts.id).collect();
-    let nearest = stacks.iter().map(|it| measure_nearness(user, *it)).max();
-    let is_nearest = |stack: StackId| Some(measure_nearness(user, stack)) == nearest;
+    let stacks = || winners.iter().map(|(it, _)| it.stack());
+    let Some(nearest) = find_owners(user, stacks().map(|it| (it, Access::SameCredentials))) else {
+        return;
+    };
     // Nearness is only decisive between directories at the same depth, such as environments.
-    let depths: BTreeSet<_> = stacks
-        .iter()
-        .map(|it| it.name().matches('/').count())
-        .collect();
-    let is_decided = depths.len() == 1 && stacks.iter().filter(|it| is_nearest(**it)).count() == 1;
+    let depths = BTreeSet::from_iter(stacks().map(|it| it.name().matches('/').count()));
+    let is_decided = depths.len() == 1 && nearest.stacks.len() == 1;
     winners.retain_mut(|(owner, confidence)| {
         // Each of these new blocks is only a guess, and at most one can be right.
         if !is_decided && confidence.is_possible() && owner.block.is_some() {
@@ -615,20 +660,8 @@ fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Confidence)>) {
         {
             *confidence = Confidence::Possible(Ambiguity::SeveralObjects);
         }
-        !confidence.is_possible() || is_nearest(owner.facts.id)
+        !confidence.is_possible() || nearest.contains(owner.facts.id)
     });
-}
-
-/// Scores how similar two stack names are, by the number of shared words and then the number of
-/// shared leading words. `prod/web` is nearer to `prod/network` than to `dev/network` or `dev/web`.
-pub fn measure_nearness(user: StackId, owner: StackId) -> [usize; 2] {
-    let shared = words_in_name(owner).filter(|word| words_in_name(user).any(|own| own == *word));
-    let pairs = words_in_name(owner).zip(words_in_name(user));
-    [shared.count(), pairs.take_while(|(a, b)| a == b).count()]
-}
-
-pub fn words_in_name(stack: StackId) -> impl Iterator<Item = &'static str> {
-    stack.name().split(|letter: char| !letter.is_alphanumeric())
 }
 
 fn name_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {

@@ -138,6 +138,7 @@ fn to_argument(
         is_read: false,
         is_exported: true,
         is_input: false,
+        is_applied: false,
         uncertainty: reference.uncertainty.clone(),
         guess: None,
         location: reference.location.clone(),

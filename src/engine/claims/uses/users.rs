@@ -13,8 +13,8 @@
 //! differently must `match` without a wildcard, so that adding a kind causes a compile error there.
 
 use gantrycd_identity::overlap::OverlapRole;
-use gantrycd_identity::{IdHash, find_ids};
-use gantrycd_inputs::project::RowId;
+use gantrycd_identity::{IdHash, Mention, find_ids};
+use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_plan::uses::{IdArgument, RowMention};
 use gantrycd_plan::{OverlapUse, overlap_uses_of_row};
 
@@ -35,6 +35,7 @@ use crate::uses::names::{
 use crate::uses::references::as_user;
 
 /// A part of another stack that depends on an object.
+#[derive(Clone)]
 pub enum User<'a> {
     /// A resource that manages the same object, either now or after its next apply.
     Manager(RowRef),
@@ -64,6 +65,7 @@ pub struct OwnedObject<'a> {
     keys: Vec<ObjectKey>,
     ids: Vec<IdHash>,
     pub names: Vec<NameOwner<'a>>,
+    finds_applied_uses: bool,
 }
 
 impl<'a> OwnedObject<'a> {
@@ -74,13 +76,17 @@ impl<'a> OwnedObject<'a> {
         self
     }
 
-    /// Adds the IDs and names predicted from the object's configuration. Without state, these are
-    /// the only ones available.
-    pub fn with_declared_names(mut self, configured: &'a ConfiguredUses) -> Self {
-        let declared = configured.names_of(self.owner.id).iter();
-        let own = declared.filter(|name| name.row == Some(self.row));
-        self.names
-            .extend(own.map(|name| NameOwner::declared(self.owner, name)));
+    /// Also finds the consumers in [`applied_uses`](gantrycd_plan::uses::ArgumentIds::applied_uses),
+    /// which is only right if the object's own stack has no real state.
+    pub fn with_applied_uses(mut self, is_wanted: bool) -> Self {
+        self.finds_applied_uses = is_wanted;
+        self
+    }
+
+    /// Drops the object's names, and adds the IDs in its identity, which are the only ones available
+    /// without state.
+    pub fn without_names(mut self) -> Self {
+        self.names.clear();
         for key in &self.keys {
             find_ids(&key.id, &mut |id, _| self.ids.push(id));
         }
@@ -90,7 +96,16 @@ impl<'a> OwnedObject<'a> {
     }
 }
 
-impl User<'_> {
+impl<'a> User<'a> {
+    /// Returns the consumer's stack and what it mentions, if that is an ID or a name.
+    pub fn mention(&self) -> Option<(StackId, &'a Mention)> {
+        match *self {
+            Self::Mention(row, used, _) => Some((row.stack, &used.mention)),
+            Self::Argument(party, argument, _) => Some((party.stack, &argument.mention)),
+            _ => None,
+        }
+    }
+
     /// Returns the strength of the evidence, for a consumer that mentions an ID or a name.
     pub fn confidence(&self) -> Option<Confidence> {
         match self {
@@ -99,10 +114,11 @@ impl User<'_> {
         }
     }
 
-    pub fn set_confidence(&mut self, new: Confidence) {
-        if let Self::Mention(.., confidence) | Self::Argument(.., confidence) = self {
+    pub fn with_confidence(mut self, new: Confidence) -> Self {
+        if let Self::Mention(.., confidence) | Self::Argument(.., confidence) = &mut self {
             *confidence = new;
         }
+        self
     }
 
     /// Whether the evidence for this dependency is only rated as possible, as with a mere string
@@ -120,6 +136,7 @@ pub fn object_of(claims: &ClaimIndex, owner: RowRef) -> OwnedObject<'_> {
         keys: claims.object_keys(owner).collect(),
         ids: facts.ids.owned.ids_of_row(owner.row).collect(),
         names: NameOwner::recorded(facts, owner.row).collect(),
+        finds_applied_uses: false,
     }
 }
 
@@ -162,6 +179,10 @@ pub fn users_of<'a>(
     }
     for name in &object.names {
         users.extend(users_of_name(claims, *name, configured));
+        if object.finds_applied_uses {
+            let applied = configured.applied_uses.with_hash(name.name.id);
+            users.extend(rate_arguments(claims, *name, configured, applied));
+        }
     }
     let exported = configured
         .exported_from(object.owner.row(object.row).into())
@@ -182,7 +203,7 @@ pub fn users_of<'a>(
 
 /// Lists the consumers that refer to an object by one particular name. This is one part of
 /// [`users_of`].
-pub fn users_of_name<'a>(
+pub(crate) fn users_of_name<'a>(
     claims: &'a ClaimIndex,
     owner: NameOwner,
     configured: &'a ConfiguredUses,
@@ -202,13 +223,42 @@ pub fn users_of_name<'a>(
         users.extend(confidence.map(|confidence| User::Mention(row, used, confidence)));
     }
     let arguments = configured.arguments_with(owner.name.id);
-    for (stack, argument) in arguments.filter(|(stack, _)| claims.has_stack(*stack)) {
-        let used = NameUse::in_argument(stack, argument);
-        users.extend(
-            find_confidence(used).map(|confidence| User::Argument(used.user, argument, confidence)),
-        );
-    }
+    users.extend(rate_arguments(claims, owner, configured, arguments));
     users
+}
+
+fn rate_arguments<'a>(
+    claims: &ClaimIndex,
+    owner: NameOwner,
+    configured: &ConfiguredUses,
+    arguments: impl Iterator<Item = (StackId, &'a IdArgument)>,
+) -> impl Iterator<Item = User<'a>> {
+    let arguments = arguments.filter(|(stack, _)| claims.has_stack(*stack));
+    arguments.filter_map(move |(stack, argument)| {
+        let used = NameUse::in_argument(stack, argument);
+        let confidence = find_confidence_for(claims, &used, owner, configured)?;
+        Some(User::Argument(used.user, argument, confidence))
+    })
+}
+
+/// Lists everything that mentions a name or ID, whichever object it means. The uses aren't rated
+/// yet.
+pub fn list_uses_of_name<'a>(
+    claims: &'a ClaimIndex,
+    id: IdHash,
+    configured: &'a ConfiguredUses,
+) -> impl Iterator<Item = User<'a>> {
+    let unrated = Confidence::Possible(Ambiguity::OnlyText);
+    let recorded =
+        rows_mentioning(claims, id).map(move |(row, it)| User::Mention(row, it, unrated));
+    let written = configured
+        .arguments_with(id)
+        .chain(configured.applied_uses.with_hash(id));
+    let written = written.filter(|(stack, _)| claims.has_stack(*stack));
+    recorded.chain(
+        written
+            .map(move |(stack, it)| User::Argument(RowOrStack { stack, row: it.row }, it, unrated)),
+    )
 }
 
 /// Rates the evidence for an argument in the configuration that contains an existing object's ID.

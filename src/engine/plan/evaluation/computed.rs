@@ -72,9 +72,9 @@ impl Evaluation<'_> {
             // cheaper lookup to avoid slowing down every edit.
             _ => self.stack_wide_placement(&provider, source.part),
         };
-        Some(Value::text(
-            &value.or_else(|| self.guess_placement(source.part))?,
-        ))
+        let value = value.or_else(|| self.guess_placement(source.part))?;
+        let prefix = if name == "id" { &source.id_prefix } else { "" };
+        Some(Value::text(&format!("{prefix}{value}")))
     }
 
     /// Evaluates the default tags that a provider block sets.

@@ -184,9 +184,28 @@ impl<'a> Evaluation<'a> {
         rules
             .behavior
             .configured_placement(&|name| match name.split_once('.') {
-                Some((keyword, name)) => self.nested_argument(block, keyword, name),
+                Some((keyword, name)) => self.nested_glob(block, keyword, name),
                 None => self.argument(block, name),
             })
+    }
+
+    /// Evaluates an argument in a nested block, with `*` for each unknown part of a string. That
+    /// reveals the account in `"arn:aws:iam::111122223333:role/${var.role}"`.
+    fn nested_glob(&self, provider: &BlockInstance, keyword: &str, name: &str) -> Value {
+        let value = self.nested_argument(provider, keyword, name);
+        if !value.is_known()
+            && let [(file, nested)] = &provider.block.blocks(keyword)[..]
+            && let Some(argument) = nested.body.attribute(name)
+        {
+            let pattern = self.pattern_in(
+                provider.module_instance,
+                &provider.repetition,
+                file,
+                argument,
+            );
+            return Value::text(&pattern.to_glob()).with_marks(value.marks);
+        }
+        value
     }
 
     /// Returns one part of a provider configuration's placement, ignoring the `scopes` setting. A

@@ -155,7 +155,7 @@ impl Scope for EvaluationScope<'_> {
 
     fn files_below(&self, directory: &str, depth: usize) -> Option<Vec<String>> {
         let root = self.evaluation.working_directory();
-        let start = root.join(directory);
+        let start = join_path(root, directory);
         let start = stored_path(self.evaluation.tree, &start).unwrap_or(start);
         if let Some(unit) = &self.evaluation.stack.unit
             && *unit.directory != *root
@@ -255,7 +255,7 @@ impl Evaluation<'_> {
     /// Resolves the path passed to a file function to an absolute path. In a Terragrunt unit, a
     /// file next to `terragrunt.hcl` takes precedence over the one in the module source.
     fn locate_file(&self, path: &str) -> PathBuf {
-        let in_module = self.working_directory().join(path);
+        let in_module = join_path(self.working_directory(), path);
         if let Some(stored) = stored_path(self.tree, &in_module) {
             return stored;
         }
@@ -306,4 +306,13 @@ impl Evaluation<'_> {
 /// system.
 pub fn join_module_path(base: &str, source: &str) -> String {
     clean_path(&format!("{base}/{}", source.replace('\\', "/")))
+}
+
+/// Joins `path` to a stack's `directory`. The file system can't follow `..` out of a directory that
+/// the change deletes, so that is done here.
+fn join_path(directory: &Path, path: &str) -> PathBuf {
+    match directory.join(path) {
+        joined if path.contains("..") && !directory.exists() => normalize(&joined),
+        joined => joined,
+    }
 }

@@ -21,7 +21,7 @@ use gantrycd_inputs::project::ResourceId;
 
 use super::object_names::name_argument;
 use crate::evaluation::{Evaluation, Evaluations, Instance, PlannedObject as _, StackConfigReader};
-use crate::model::{LookupName, Place, PlaceMatch, ScopeKey};
+use crate::model::{Place, PlaceMatch, ScopeKey};
 use crate::predict::object_names::write_template;
 
 /// The maximum number of instances to evaluate per block.
@@ -86,20 +86,6 @@ impl WrittenName {
                 .iter()
                 .any(|it| it.needs_scope && (it.missing_scope.is_some() || it.has_assumed_scope))
             && qualifiers.all(|(_, it)| matches!(it, Qualifier::Known(_) | Qualifier::Unset))
-    }
-
-    /// Compares this name, account and region with what a data source of the same type looks up.
-    /// Also returns `Apart` if the match would depend on other arguments or on gantrycd tags.
-    pub fn compare_with_lookup(&self, wanted: &LookupName) -> PlaceMatch {
-        let parts = self
-            .qualifiers
-            .iter()
-            .filter(|(_, it)| !matches!(it, Qualifier::Unset))
-            .count();
-        if *self.name != *wanted.text || parts > 1 || self.tags != Some(RowTags::default()) {
-            return PlaceMatch::Apart;
-        }
-        self.place.compare(wanted.place)
     }
 
     /// Describes each unknown value that could distinguish two objects with this name, for use in

@@ -149,7 +149,7 @@ impl LazyStack {
     }
 
     /// Runs a query that needs the configuration but no plan, and memoizes the result.
-    fn evaluate_once<T: Default + Send + Sync + 'static>(
+    pub(super) fn evaluate_once<T: Default + Send + Sync + 'static>(
         &self,
         find: impl for<'e> FnOnce(&'e Evaluations<'e>) -> T,
     ) -> &T {

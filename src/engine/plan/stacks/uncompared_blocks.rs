@@ -9,7 +9,7 @@
 //! A new queue named `jobs-prod` in another stack may duplicate this one, but one named `orders`
 //! can't.
 
-use gantrycd_identity::{Address, IdentityRegistry};
+use gantrycd_identity::{Address, IdentityRegistry, Mode};
 use gantrycd_inputs::project::ResourceId;
 use gantrycd_language::eval::TextPattern;
 
@@ -21,17 +21,8 @@ use crate::predict::{is_plain_name, name_argument, with_evaluations};
 pub struct UncomparedBlock {
     pub block: ResourceId,
     pub gap: GapReason,
-    /// The known parts of the object's name. `None` if no argument names the object.
-    name: Option<TextPattern>,
-}
-
-impl UncomparedBlock {
-    pub fn may_have_name(&self, name: Option<&str>) -> bool {
-        self.name
-            .as_ref()
-            .zip(name)
-            .is_none_or(|(own, name)| own.may_match(name))
-    }
+    /// The known parts of the object's name.
+    pub name: TextPattern,
 }
 
 impl LazyStack {
@@ -42,16 +33,34 @@ impl LazyStack {
         };
         self.query_cache.get_or_init::<Vec<_>>(list)
     }
+
+    /// Returns the type and the known parts of the name of every resource block, whether or not it
+    /// can be compared.
+    pub fn name_patterns(&self) -> &[(String, TextPattern)] {
+        self.evaluate_once::<Vec<_>>(|evaluations| {
+            let (evaluation, mut patterns) = (evaluations.likely(), Vec::new());
+            for (id, node) in evaluations.tree.current_nodes() {
+                for (position, block) in node.module.resources().iter().enumerate() {
+                    if let Some((Mode::Managed, resource_type, _)) = block.base().resource() {
+                        let instance =
+                            evaluation.any_resource_instance(ResourceId::new(id, position));
+                        patterns.push((resource_type.to_owned(), read_name(evaluation, &instance)));
+                    }
+                }
+            }
+            patterns
+        })
+    }
 }
 
 impl Stack {
-    /// Returns the name that the configuration sets for a resource's object, if it is fully known.
-    pub fn find_object_name(&self, address: &Address) -> Option<String> {
+    /// Returns the known parts of the name that the configuration sets for a resource's object.
+    pub fn find_object_name(&self, address: &Address) -> TextPattern {
         let name = with_evaluations(self, |evaluations| {
             let evaluation = evaluations.likely();
-            read_name(evaluation, &evaluation.resource_at(address)?)
+            Some(read_name(evaluation, &evaluation.resource_at(address)?))
         });
-        name.flatten()?.as_whole_text().map(String::from)
+        name.flatten().unwrap_or_else(TextPattern::unknown)
     }
 }
 
@@ -70,8 +79,10 @@ fn list_uncompared(stack: &Stack, registry: &IdentityRegistry) -> Option<Vec<Unc
     })
 }
 
-fn read_name(evaluation: &Evaluation, resource: &BlockInstance) -> Option<TextPattern> {
-    let (argument, _) = name_argument(evaluation, resource)?;
-    let is_name = is_plain_name(resource.block.base().block().label()?, &argument);
-    is_name.then(|| evaluation.argument_pattern(resource, &argument))?
+fn read_name(evaluation: &Evaluation, resource: &BlockInstance) -> TextPattern {
+    let pattern = name_argument(evaluation, resource).and_then(|(argument, _)| {
+        let is_name = is_plain_name(resource.block.base().block().label()?, &argument);
+        is_name.then(|| evaluation.argument_pattern(resource, &argument))?
+    });
+    pattern.unwrap_or_else(TextPattern::unknown)
 }

@@ -64,6 +64,7 @@ pub(super) fn find_backend_uses(evaluations: &Evaluations, stack: &Stack) -> Vec
             is_read: true,
             is_exported: false,
             is_input: false,
+            is_applied: false,
             uncertainty: None,
             guess: None,
             location: block.location.clone(),

@@ -71,28 +71,22 @@ pub(super) struct NameSearch<'a, 's> {
 }
 
 impl NameSearch<'_, '_> {
-    /// Returns the names and predicted IDs that a resource instance declares. Returns nothing if it
-    /// is in the state and keeps its names.
+    /// Whether a resource instance is in the state and keeps its names.
+    pub(super) fn keeps_recorded_names(&self, instance: &UsingInstance) -> bool {
+        let (rows, ended_names) = (&self.stack.rows, &self.stack.ended_names);
+        instance.row.is_some_and(|row| {
+            self.stack.record(row).is_some()
+                && !matches!(rows[row].change.action, Action::Replace | Action::Rename)
+                && ended_names.binary_search_by_key(&row, |it| it.0).is_err()
+        })
+    }
+
+    /// Returns the names and predicted IDs that a resource instance declares.
     pub(super) fn find_in_resource(
         &self,
         block: &UsingBlock,
         instance: &UsingInstance,
     ) -> Vec<ObjectName> {
-        let is_unchanged = instance.row.is_some_and(|row| {
-            self.stack.record(row).is_some()
-                && !matches!(
-                    self.stack.rows[row].change.action,
-                    Action::Replace | Action::Rename
-                )
-                && self
-                    .stack
-                    .ended_names
-                    .binary_search_by_key(&row, |it| it.0)
-                    .is_err()
-        });
-        if is_unchanged {
-            return Vec::new();
-        }
         let address = &instance.address;
         let mut names = self
             .evaluations
@@ -154,8 +148,8 @@ impl NameSearch<'_, '_> {
 }
 
 /// Predicts the IDs of a new object. The result also contains guessed variants, including ones with
-/// a placeholder account, to match consumers whose account is unknown. A guessed ID is only as
-/// distinctive as the object's `configured` names.
+/// a placeholder account, to match consumers whose account is unknown. Since an ID also says what
+/// type of object it means, any literal among the object's `configured` names makes it distinctive.
 pub(crate) fn predict_ids(
     evaluations: &Evaluations,
     guesses: &Guesses,
@@ -200,12 +194,17 @@ pub(crate) fn predict_ids(
             _ => placement(part),
         };
         let rules = ReferringType::new(Mode::Managed, &address.resource_type);
+        let own = configured.iter().filter(|it| rules.is_own_name(&it.path));
+        let template = own.clone().find_map(|it| match it.form {
+            NameForm::Guessed(name) => Some(name),
+            _ => None,
+        });
         let guessed = GuessedName {
             guess: Guess::EqualInputs,
-            inputs: WordHash::default(),
-            has_distinctive_text: configured
-                .iter()
-                .any(|name| name.form.is_distinctive() && rules.is_own_name(&name.path)),
+            inputs: template.map_or(WordHash::new(""), |it| it.inputs),
+            has_distinctive_text: own
+                .clone()
+                .any(|it| it.form == NameForm::Common || it.form.is_distinctive()),
         };
         for id in [predict(&object, &placement), predict(&object, &any_account)].concat() {
             if names.iter().all(|name| name.id != id) {

@@ -57,6 +57,10 @@ pub struct ArgumentIds {
     pub unknown: Vec<UnknownId>,
     /// The IDs and names that the stack declares for its own objects.
     pub declared: Arc<[DeclaredName]>,
+    /// What the configuration alone says about the uses and names that are in the state, such as
+    /// `"jobs-${var.env}"` for `jobs-prod`. A stack without state can only be matched with these.
+    pub applied_uses: Arc<[IdArgument]>,
+    pub applied_names: Arc<[DeclaredName]>,
     /// The objects that the stack exports through outputs and parameters.
     pub exported: Vec<ExportedObject>,
     /// The stack's arguments that read an output or a parameter.
@@ -65,6 +69,11 @@ pub struct ArgumentIds {
 }
 
 impl ArgumentIds {
+    /// Returns the names that the configuration gives its objects, with or without state.
+    pub fn written_names(&self) -> impl Iterator<Item = &DeclaredName> {
+        self.declared.iter().chain(&*self.applied_names)
+    }
+
     /// Returns the hashes of all IDs and names that the stack mentions or declares.
     pub fn hashes(&self) -> impl Iterator<Item = IdHash> {
         let mentioned = self.known.iter().map(|it| it.mention.id);
@@ -88,6 +97,8 @@ pub struct IdArgument {
     pub is_exported: bool,
     /// Whether the argument is an input to a module that wasn't loaded.
     pub is_input: bool,
+    /// Whether the stack's state has its own record of the use. See [`ArgumentIds::applied_uses`].
+    pub is_applied: bool,
     /// Why the block may not exist, or the argument may have a different value.
     pub uncertainty: Option<Uncertainty>,
     pub guess: Option<Guess>,
@@ -131,18 +142,24 @@ pub(crate) fn find_argument_ids(stack: &Stack) -> ArgumentIds {
             known: find_backend_uses(evaluations, stack),
             unknown: reports_unknown_ids(stack).then(Vec::new),
             declared: list_planned_names(stack),
+            applied_names: Vec::new(),
+            has_unknown_inputs: stack
+                .module()
+                .is_some_and(|it| stack.input_variables.has_unknown_values(it)),
         };
         let blocks = list_using_blocks(evaluations);
         for block in &blocks {
             search.add_block(block);
         }
-        search
-            .known
-            .retain(|it| !search.own_ids.contains(&it.mention.id));
+        let (applied, mut known): (Vec<_>, Vec<_>) =
+            search.known.into_iter().partition(|it| it.is_applied);
+        known.retain(|it| !search.own_ids.contains(&it.mention.id));
         ArgumentIds {
-            known: search.known.into(),
+            known: known.into(),
             unknown: search.unknown.unwrap_or_default(),
             declared: search.declared.into(),
+            applied_uses: applied.into(),
+            applied_names: search.applied_names.into(),
             exported: find_exported_objects(evaluations, stack),
             references: find_references(evaluations, stack, &blocks),
             limits: evaluations.with_defaults.take_exceeded_limits(),
@@ -164,6 +181,8 @@ struct IdSearch<'a, 's> {
     /// The arguments that may contain unknown IDs. `None` if this stack wouldn't report them.
     unknown: Option<Vec<UnknownId>>,
     declared: Vec<DeclaredName>,
+    applied_names: Vec<DeclaredName>,
+    has_unknown_inputs: bool,
 }
 
 /// A block instance whose arguments are being searched for IDs.
@@ -227,8 +246,8 @@ impl IdSearch<'_, '_> {
                 self.apply_rule_for_reads(&searched, start);
             }
             match block.kind {
-                BlockKind::Reader if !searched.is_recorded => self.add_new_lookup(&searched, start),
-                BlockKind::Reader | BlockKind::Provider => {}
+                BlockKind::Reader => self.add_lookup(&searched, start),
+                BlockKind::Provider => {}
                 BlockKind::Resource | BlockKind::UnreadCall => self.add_own_names(&searched),
             }
         }
@@ -249,13 +268,13 @@ impl IdSearch<'_, '_> {
             .iter()
             .any(|name| block.block.attribute(name).is_some());
         let mut added = self.known.split_off(start);
-        // Without a new ID, a data source in the state either repeats its previous lookup or
-        // searches by filters.
-        added.retain(|it| {
-            it.mention.is_id() || !asks_other_owner && (id.is_some() || !searched.is_recorded)
-        });
+        added.retain(|it| it.mention.is_id() || !asks_other_owner);
         let account = id.and_then(|id| known.find_placement(id, PlacementPart::Account));
         for argument in &mut added {
+            // Without a new ID, a data source in the state either repeats its previous lookup or
+            // searches by filters.
+            argument.is_applied |=
+                searched.is_recorded && id.is_none() && !argument.mention.is_id();
             argument.place.scope = argument
                 .place
                 .scope
@@ -272,33 +291,51 @@ impl IdSearch<'_, '_> {
             guesses: self.guesses,
             stack: self.stack,
         };
-        let names = match block.kind {
-            _ if instance.is_off_by_default => return,
-            BlockKind::UnreadCall if !list_records_in_call(self.stack, instance).is_empty() => {
-                return;
-            }
-            BlockKind::UnreadCall => {
-                search.find_in_call(block, instance, searched.end(self.evaluations).1)
-            }
-            _ => search.find_in_resource(block, instance),
+        if instance.is_off_by_default {
+            return;
+        }
+        let (names, is_applied) = if block.kind == BlockKind::UnreadCall {
+            let names = search.find_in_call(block, instance, searched.end(self.evaluations).1);
+            (
+                names,
+                !list_records_in_call(self.stack, instance).is_empty(),
+            )
+        } else if !search.keeps_recorded_names(instance) {
+            (search.find_in_resource(block, instance), false)
+        } else if self.has_unknown_inputs {
+            let mut names = search.find_in_resource(block, instance);
+            names.retain(|it| it.form.has_unknown_inputs());
+            (names, true)
+        } else {
+            return;
         };
-        self.declared
-            .extend(names.into_iter().map(|name| DeclaredName {
-                name,
-                row: instance.row,
-                block: searched.end(self.evaluations).0.clone(),
-            }));
+        let list = if is_applied {
+            &mut self.applied_names
+        } else {
+            &mut self.declared
+        };
+        list.extend(names.into_iter().map(|name| DeclaredName {
+            name,
+            row: instance.row,
+            block: searched.end(self.evaluations).0.clone(),
+        }));
     }
 
-    /// Records the tag that a new data source looks up and, if the object it names can't be
-    /// determined, an unknown ID. The block's entries in `known` begin at `start`.
-    fn add_new_lookup(&mut self, searched: &SearchedBlock, start: usize) {
+    /// Records the tag that a data source looks up and, if it is new and the object it names can't
+    /// be determined, an unknown ID. The block's entries in `known` begin at `start`.
+    fn add_lookup(&mut self, searched: &SearchedBlock, start: usize) {
         let block = searched.block;
         let instance = searched.instance;
         if let Some((mention, guess)) =
             find_wanted_tag(self.evaluations, self.guesses, block, &instance.address)
         {
-            self.push(searched, mention, Evidence::Used, guess);
+            self.push(
+                searched,
+                mention,
+                Evidence::Used,
+                guess,
+                searched.is_recorded,
+            );
         }
         let address = &instance.address;
         let read = find_new_read(self.stack, address);
@@ -390,12 +427,18 @@ impl IdSearch<'_, '_> {
                 }
             }
         }
-        ids.retain(|mention, _| {
+        let mut repeated = Vec::new();
+        ids.retain(|mention, evidence| {
             let is_same = |other: &&Mention| match block.kind {
                 BlockKind::Resource if mention.is_id() => *other == mention,
                 _ => other.id == mention.id,
             };
-            !self.own_ids.contains(&mention.id) && !recorded.iter().any(is_same)
+            let is_new = !self.own_ids.contains(&mention.id) && !recorded.iter().any(is_same);
+            // State links a data source to the object that it found, not to the name it asks for.
+            if !is_new && block.kind == BlockKind::Reader && !mention.is_id() {
+                repeated.push((mention.clone(), *evidence));
+            }
+            is_new
         });
         // Ignore IDs that come from another stack's output, because the apply that removes the
         // object also updates that output.
@@ -406,9 +449,9 @@ impl IdSearch<'_, '_> {
             let own: FxHashSet<_> = own.iter().map(|mention| mention.id).collect();
             ids.retain(|mention, _| own.contains(&mention.id));
         }
-        // Guess only where state is missing. That includes assumed state, whose rows have no
-        // mentions.
-        if !self.stack.knows_all_rows() && (!is_recorded || self.stack.assumed.is_some()) {
+        // Assumed state has no mentions, so it doesn't make a guess redundant.
+        let is_applied = self.stack.knows_all_rows() || is_recorded && self.stack.assumed.is_none();
+        if !is_applied || !is_recorded || self.has_unknown_inputs {
             let proven = ids
                 .iter()
                 .filter(|(_, evidence)| **evidence != Evidence::Possible);
@@ -416,11 +459,16 @@ impl IdSearch<'_, '_> {
             for (mention, guess) in
                 find_guessed_mentions(self.guesses, is_unknown, &proven, evaluate, find)
             {
-                self.push(searched, mention, Evidence::Used, Some(guess));
+                if !is_applied || recorded.iter().all(|it| it.id != mention.id) {
+                    self.push(searched, mention, Evidence::Used, Some(guess), is_applied);
+                }
             }
         }
         for (mention, evidence) in ids {
-            self.push(searched, mention, evidence, None);
+            self.push(searched, mention, evidence, None, false);
+        }
+        for (mention, evidence) in repeated {
+            self.push(searched, mention, evidence, None, true);
         }
     }
 
@@ -430,6 +478,7 @@ impl IdSearch<'_, '_> {
         mention: Mention,
         evidence: Evidence,
         guess: Option<Guess>,
+        is_applied: bool,
     ) {
         let block = searched.block;
         let instance = searched.instance;
@@ -462,6 +511,7 @@ impl IdSearch<'_, '_> {
             is_new: !searched.is_recorded && block.kind != BlockKind::Provider,
             is_read,
             is_exported: false,
+            is_applied,
             is_input: block.kind == BlockKind::UnreadCall,
             uncertainty,
             guess,

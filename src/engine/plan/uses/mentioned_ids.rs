@@ -386,7 +386,12 @@ fn counts(stack: &Stack, used: &RowMention) -> bool {
             .list_parent_arguments()
             .contains(&attribute)
     };
-    if known.placement.is_some() || has_rule && is_decided && !is_parent() {
+    if known
+        .placement
+        .as_ref()
+        .is_some_and(|it| !it.can_select_scope())
+        || has_rule && is_decided && !is_parent()
+    {
         return false;
     }
     if is_found_object(attribute) {

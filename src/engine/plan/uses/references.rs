@@ -83,8 +83,8 @@ pub(super) fn find_references(
 }
 
 /// Lists the arguments that take an ID or name from a data source, as in
-/// `vpc_id = data.aws_vpc.main.id`. This is only needed for a stack without state, because state
-/// records the IDs that the arguments received.
+/// `vpc_id = data.aws_vpc.main.id`. This is only needed if one of the two stacks lacks state,
+/// because state records the IDs that the arguments received.
 pub(crate) fn find_result_references(stack: &Stack) -> Vec<Reference<FoundAttribute>> {
     let found = with_evaluations(stack, |evaluations| {
         list_references(
@@ -235,13 +235,9 @@ impl ReferenceSearch<'_> {
     }
 
     /// Traces the ID that a data source returns back to the source of its `id` argument, since a
-    /// lookup by ID returns that same object. Returns `None` if the stack's state is known, because
-    /// the state already shows this.
+    /// lookup by ID returns that same object.
     fn find_asked_id(&self, result: &SourceAttribute) -> Option<SourceAttribute> {
-        if self.stack.knows_all_rows()
-            || result.address.mode != Mode::Data
-            || !is_id_argument(result.attribute())
-        {
+        if result.address.mode != Mode::Data || !is_id_argument(result.attribute()) {
             return None;
         }
         let data = self.evaluation.resource_at(&result.address)?;

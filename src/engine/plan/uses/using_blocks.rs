@@ -115,7 +115,11 @@ fn is_reader(block: &MergedBlock) -> bool {
     let Some((_, data_type, _)) = block.base().resource_or_ephemeral() else {
         return false;
     };
-    has_objects(data_type) && ResourceType::find(data_type).placement.is_none()
+    has_objects(data_type)
+        && ResourceType::find(data_type)
+            .placement
+            .as_ref()
+            .is_none_or(|it| it.can_select_scope())
         || OutputSource::from_block(block).is_some()
 }
 

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use gantrycd_base::files::{FileBoundary, Overlay, ReadLog};
 use gantrycd_base::text::Span;
 use gantrycd_identity::replacement::ProviderVersion;
-use gantrycd_identity::{Address, ProviderRules};
+use gantrycd_identity::{Address, ProviderRules, StateRow};
 use gantrycd_language::eval::{Location, Value};
 
 use crate::config::{BackendConfig, MergedBlock, Module};
@@ -206,6 +206,14 @@ impl StackInput {
             Some(state) => state.file.rows.temporary(),
             None => Vec::new().into(),
         }
+    }
+
+    /// Returns the resource instance that the state has at `address`, with its position.
+    pub fn find_record(&self, address: &Address) -> Option<(usize, StateRow)> {
+        let records = self.temporary_records();
+        let mut rows = records.unpack_all().iter().map(|it| &it.row).enumerate();
+        let (position, row) = rows.find(|(_, it)| it.address == *address)?;
+        Some((position, row.clone()))
     }
 
     /// Returns the number of resource instances in the state, without unpacking them.

@@ -152,6 +152,13 @@ impl InputVariables {
         unset.map(|(name, _)| name)
     }
 
+    /// Whether any variable's value is unknown, even if defaults apply.
+    pub fn has_unknown_values(&self, root: &Module) -> bool {
+        !self.is_complete
+            || self.unset_names(root).next().is_some()
+            || self.values.values().any(|it| !it.is_wholly_known())
+    }
+
     pub fn digest(&self) -> Digest {
         let values: BTreeMap<_, _> = self.values.iter().collect();
         Digest::new((

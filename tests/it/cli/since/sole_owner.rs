@@ -1,8 +1,8 @@
 //! Tests for dependencies that can't be proven, for example because a name contains an unknown
 //! variable. If only one stack could own the object or output that a consumer refers to, we assume
 //! that it does. Deleting or renaming the object or output is then a warning, which fails the
-//! check. With several candidates or weaker evidence, we only report a note, whose severity is
-//! `information`.
+//! check. With weaker evidence, we only report a note, whose severity is `information`.
+//! `competing_owners.rs` covers the choice between several stacks.
 //!
 //! `Repository::new` commits each stack as a `main.tf` with the given code, and a `setup.tf` with
 //! an S3 backend, keyed by the stack's name, and an AWS provider for account 111122223333.
@@ -120,24 +120,6 @@ fn removing_a_queue_warns_if_a_lookup_uses_the_same_name_template() {
         let fixes = finding["fixes"].to_string();
         assert!(!fixes.contains("removed"), "{fixes}");
     }
-}
-
-#[test]
-fn renaming_a_queue_is_only_a_note_if_the_consumers_lookup_could_match_two_stacks() {
-    let repository = Repository::new(&[
-        ("dev/queues", QUEUE),
-        ("dev/app", QUEUE_LOOKUP),
-        ("prod/queues", QUEUE),
-        ("prod/app", QUEUE_LOOKUP),
-    ]);
-    repository.edit("dev/queues/main.tf", "jobs-", "tasks-");
-    repository.assert_reports(&["information breaks-reader dev/queues"]);
-    // The note only names the consumer in the same environment.
-    assert_contains_but_not(
-        &repository.run("check --since=HEAD").out,
-        "dev/app",
-        "prod/app",
-    );
 }
 
 #[test]

@@ -191,8 +191,8 @@ fn output_switched_to_another_resource_fails_the_check_if_it_renames_a_downstrea
 
 #[test]
 fn changed_vpc_tag_warns_only_if_the_stack_that_looks_it_up_uses_the_same_aws_profile() {
-    // Each case is the AWS profile of stack `b`, and the number of warnings. Stack `a` uses `dev`.
-    for (profile, warnings) in [("dev", 1), ("prod", 0)] {
+    // Each case is the AWS profile of stack `b`, and the severity. Stack `a` uses `dev`.
+    for (profile, severity) in [("dev", "warning"), ("prod", "information")] {
         let repository = Repository::new(&[("a", &vpc("m", TAGS)), ("b", VPC_LOOKUP)]);
         repository.use_profile("a", "dev");
         repository.use_profile("b", profile);
@@ -201,7 +201,7 @@ fn changed_vpc_tag_warns_only_if_the_stack_that_looks_it_up_uses_the_same_aws_pr
         repository.import_state("b", &[("data.aws_vpc.m", vpc_attributes(0, "shop"))]);
         assert_eq!(
             repository.new_findings(),
-            vec!["warning breaks-reader a"; warnings]
+            [format!("{severity} breaks-reader a")]
         );
     }
 }

@@ -28,9 +28,9 @@ use gantrycd_identity::mention::{NameForm, ReferringType};
 use gantrycd_identity::{IdHash, Mention, Mode, ResourceType};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::uses::ObjectName;
-use gantrycd_plan::{Action, Stack, Uncertainty};
+use gantrycd_plan::{Action, LazyStack, Uncertainty};
 
-use super::assumed_links::{ChangedObject, settle_link};
+use super::assumed_links::settle_link;
 use super::configured_ids::configured_uses;
 use super::id_users::{IdUsers, Users};
 use super::result_users::list_result_users;
@@ -55,6 +55,12 @@ pub(crate) fn find_harmed_users(snapshot: &Snapshot, owner: RowRef) -> Vec<Confl
 #[deny(clippy::wildcard_enum_match_arm)]
 fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec<Conflict> {
     let object = object_of(claims, owner).with_key(removed_object(claims, owner));
+    let object = object.with_applied_uses(
+        snapshot
+            .stacks
+            .get_lazy(owner.stack)
+            .is_some_and(|it| it.assumed.is_some()),
+    );
     let configured = configured_uses(snapshot);
     let mut users = users_of(claims, &object, configured);
     let former = list_former_users(snapshot, claims, owner, &users);
@@ -73,13 +79,8 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
     if users.iter().any(User::is_only_possible)
         && let Some(old) = find_intact_version(snapshot, owner)
     {
-        let object = ChangedObject {
-            stack: owner.stack,
-            resource_type,
-            names: &object.names,
-            name: old.find_object_name(snapshot.address(owner)),
-        };
-        users.retain_mut(|user| settle_link(snapshot, claims, &object, user));
+        let settle = |user| settle_link((snapshot, claims), (old, owner, &object.names), user);
+        users = users.into_iter().filter_map(settle).collect();
     }
     let mut ids = IdUsers::new(
         snapshot,
@@ -117,13 +118,18 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
     }
     // If a data source was matched by a rule for its type, ignore the weaker evidence from its
     // arguments.
-    let by_rule = list_reader_addresses(snapshot, &readers);
+    let mut by_rule = list_reader_addresses(snapshot, &readers);
     for (row, used, confidence) in mentions {
         let address = || (row.stack, snapshot.address_text(row).unwrap_or_default());
         if !used.is_read || !by_rule.contains(&address()) {
             ids.add_mention(row, used, confidence);
         }
     }
+    by_rule.extend(
+        searches
+            .iter()
+            .filter_map(|row| Some((row.stack, snapshot.address_text(*row)?))),
+    );
     for (party, argument, confidence) in arguments {
         if !argument.is_read
             || !by_rule.contains(&(party.stack, argument.block.address.to_string()))
@@ -162,11 +168,11 @@ fn find_in_index(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> Vec
 
 /// Returns the base version of `owner`'s stack, provided that the change under review causes the
 /// loss and it wasn't already pending there.
-fn find_intact_version(snapshot: &Snapshot, owner: RowRef) -> Option<&Stack> {
+fn find_intact_version(snapshot: &Snapshot, owner: RowRef) -> Option<&LazyStack> {
     let old = snapshot.revision.as_ref()?.edited.get(&owner.stack)?;
     let was_pending = old.has_same_state(snapshot.stacks.lazy(owner.stack))
         && old.force().losing_rows().any(|row| row == owner.row);
-    (!was_pending).then(|| &**old.force())
+    (!was_pending).then_some(old)
 }
 
 /// Returns two lists: the IDs and names that stop working after `owner`'s apply, and the names that

@@ -240,7 +240,7 @@ pub(crate) struct Users {
 
 /// Rates a consumer that only has permission to access a removed object. The policy stays valid,
 /// but access to data is rarely granted without being used.
-pub(crate) fn rate_permission(resource_type: &str) -> HarmUncertainty {
+pub(super) fn rate_permission(resource_type: &str) -> HarmUncertainty {
     if ResourceType::find(resource_type).holds_data {
         HarmUncertainty::AssumedAccess
     } else {

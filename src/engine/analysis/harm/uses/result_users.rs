@@ -87,8 +87,8 @@ pub(super) fn list_result_users(
     consumers
 }
 
-/// Returns the data source behind a consumer. Returns `None` for other kinds of consumer, or if the
-/// consumer's stack has real state, which shows the IDs directly.
+/// Returns the data source behind a consumer. Returns `None` for other kinds of consumer, or if
+/// both stacks have real state, which shows the IDs directly.
 fn to_read(snapshot: &Snapshot, user: &User) -> Option<Read> {
     // The row must come from assumed state, which is what applying the base revision would have
     // written.
@@ -111,7 +111,7 @@ fn to_read(snapshot: &Snapshot, user: &User) -> Option<Read> {
             if argument.is_read && argument.gap.is_none() =>
         {
             let stack = snapshot.stacks.get_lazy(party.stack)?;
-            (!stack.knows_all_rows()).then(|| Read {
+            (!stack.knows_all_rows() || argument.is_applied).then(|| Read {
                 stack: stack.id,
                 address: argument.block.address.to_string(),
                 confidence: *confidence,

@@ -14,122 +14,134 @@
 
 use std::collections::BTreeSet;
 
+use gantrycd_base::versions::Versions;
 use gantrycd_claims::AffectedConsumer;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::uses::{ObjectProperties, WrittenObject, WrittenSearch};
 use gantrycd_plan::{LazyStack, PlaceMatch};
 
+use super::is_lost;
+use crate::revision::OlderSnapshot;
+use crate::revision::affected::{Affected, ObjectChange, to_affected_consumer};
 use crate::revision::searches::{list_candidates, list_changed_objects, list_searches};
-use crate::revision::stack_edit::{ConsumersByAddress, StackEdit, to_affected_consumer};
 use crate::scopes::may_share_scope;
 use crate::snapshot::Snapshot;
 
-impl<'a> StackEdit<'a> {
-    /// Whether the state already reflects an edit that affects lookups. That is the case if
-    /// reapplying the base revision would add, remove or retag an object that applying the current
-    /// configuration wouldn't.
-    pub(crate) fn has_applied_tags(&self) -> bool {
-        let undone = self.old.search_changes();
-        let pending = self.new.search_changes();
-        let gained: BTreeSet<_> = pending
-            .gained
+/// Whether the state already reflects an edit that affects lookups. That is the case if
+/// reapplying the base revision would add, remove or retag an object that applying the current
+/// configuration wouldn't.
+pub(super) fn has_applied_tags(stacks: Versions<&LazyStack>) -> bool {
+    let undone = stacks.old.search_changes();
+    let pending = stacks.new.search_changes();
+    let gained: BTreeSet<_> = pending
+        .gained
+        .found
+        .iter()
+        .map(|it| &it.block.address)
+        .collect();
+    undone
+        .gained
+        .found
+        .iter()
+        .any(|it| !gained.contains(&it.block.address))
+        || undone
+            .leaving
             .found
             .iter()
-            .map(|it| &it.block.address)
+            .any(|row| pending.leaving.found.binary_search(row).is_err())
+}
+
+/// Adds the lookups that matched one of this stack's objects in the base revision, but no
+/// longer match anything in its state or in the current configuration.
+pub(super) fn add_searches(
+    older: &OlderSnapshot,
+    stacks: Versions<&LazyStack>,
+    found: &mut Affected,
+) {
+    let records = stacks.new.temporary_records();
+    for object in list_changed_objects(stacks.old, stacks.new) {
+        let rows: Vec<_> = records
+            .unpack_all()
+            .iter()
+            .map(|record| &record.row)
+            .filter(|it| it.address.resource_type == object.address.resource_type)
             .collect();
-        undone
-            .gained
-            .found
+        for (reader, search) in list_searches_for(&older.current, stacks.new.id, object) {
+            if !rows
+                .iter()
+                .any(|it| search.may_match(&ObjectProperties::recorded(it)))
+                && list_reachable(&older.current, reader, search).is_empty()
+                && (stacks
+                    .new
+                    .written_objects()
+                    .iter()
+                    .any(|it| it.address == object.address)
+                    || is_lost(older, stacks, &object.address))
+            {
+                found.add(
+                    stacks.new.id,
+                    ObjectChange::Gone,
+                    &object.address,
+                    to_reader(reader, search),
+                );
+            }
+        }
+    }
+}
+
+/// Adds the lookups that require exactly one result and had one in the base revision, but that
+/// the applied edit has given a second match.
+pub(super) fn add_second_matches(
+    older: &OlderSnapshot,
+    stacks: Versions<&LazyStack>,
+    found: &mut Affected,
+) {
+    let records = stacks.new.temporary_records();
+    for object in list_changed_objects(stacks.new, stacks.old) {
+        let record = records
+            .unpack_all()
             .iter()
-            .any(|it| !gained.contains(&it.block.address))
-            || undone
-                .leaving
-                .found
-                .iter()
-                .any(|row| pending.leaving.found.binary_search(row).is_err())
-    }
-
-    /// Adds the lookups that matched one of this stack's objects in the base revision, but no
-    /// longer match anything in its state or in the current configuration.
-    pub(crate) fn add_searches(&self, found: &mut ConsumersByAddress) {
-        let records = self.new.temporary_records();
-        for object in list_changed_objects(self.old, self.new) {
-            let rows: Vec<_> = records
-                .unpack_all()
-                .iter()
-                .map(|record| &record.row)
-                .filter(|it| it.address.resource_type == object.address.resource_type)
-                .collect();
-            for (reader, search) in self.list_searches_for(object) {
-                if !rows
+            .find(|it| it.row.address == object.address);
+        for (reader, search) in list_searches_for(&older.current, stacks.new.id, object) {
+            // If the edit hasn't been applied yet, the stack's plan already reveals the second
+            // match.
+            let is_applied =
+                record.is_some_and(|it| search.matches(&ObjectProperties::recorded(&it.row)));
+            if search.needs_one
+                && is_applied
+                && let [(owner, first)] = list_reachable(&older.snapshot, reader, search)[..]
+                && (owner != stacks.old.id || first.address != object.address)
+                && list_reachable(&older.current, reader, search)
                     .iter()
-                    .any(|it| search.may_match(&ObjectProperties::recorded(it)))
-                    && list_reachable(self.current, reader, search).is_empty()
-                    && (self
-                        .new
-                        .written_objects()
-                        .iter()
-                        .any(|it| it.address == object.address)
-                        || self.is_lost(&object.address))
-                {
-                    add_reader(found, object, reader, search);
-                }
+                    .filter(|(_, it)| search.finds(it) && it.place.scope == object.place.scope)
+                    .count()
+                    > 1
+            {
+                found.add(
+                    stacks.new.id,
+                    ObjectChange::SecondMatch,
+                    &object.address,
+                    to_reader(reader, search),
+                );
             }
         }
     }
+}
 
-    /// Adds the lookups that require exactly one result and had one in the base revision, but that
-    /// the applied edit has given a second match.
-    pub(crate) fn add_second_matches(&self, found: &mut ConsumersByAddress) {
-        let records = self.new.temporary_records();
-        for object in list_changed_objects(self.new, self.old) {
-            let record = records
-                .unpack_all()
-                .iter()
-                .find(|it| it.row.address == object.address);
-            for (reader, search) in self.list_searches_for(object) {
-                // If the edit hasn't been applied yet, the stack's plan already reveals the second
-                // match.
-                let is_applied =
-                    record.is_some_and(|it| search.matches(&ObjectProperties::recorded(&it.row)));
-                if search.needs_one
-                    && is_applied
-                    && let [(owner, first)] =
-                        list_reachable(&self.older.snapshot, reader, search)[..]
-                    && (owner != self.old.id || first.address != object.address)
-                    && list_reachable(self.current, reader, search)
-                        .iter()
-                        .filter(|(_, it)| search.finds(it) && it.place.scope == object.place.scope)
-                        .count()
-                        > 1
-                {
-                    add_reader(found, object, reader, search);
-                }
-            }
-        }
-    }
-
-    /// Lists the lookups in other stacks that match `object` and run in its account and region,
-    /// each with the stack that contains it.
-    pub(crate) fn list_searches_for(
-        &self,
-        object: &WrittenObject,
-    ) -> Vec<(&'a LazyStack, &'a WrittenSearch)> {
-        let types = BTreeSet::from([object.object_type]);
-        self.current
-            .stacks
-            .iter_lazy()
-            .filter(|reader| reader.id != self.new.id)
-            .flat_map(|reader| {
-                list_searches(reader, &types)
-                    .iter()
-                    .map(move |search| (&**reader, search))
-            })
-            .filter(|(_, search)| {
-                search.finds(object) && search.place.compare(object.place) == PlaceMatch::Same
-            })
-            .collect()
-    }
+/// Lists the lookups in other stacks that match `object` and run in its account and region,
+/// each with the stack that contains it.
+pub(super) fn list_searches_for<'a>(
+    snapshot: &'a Snapshot,
+    owner: StackId,
+    object: &WrittenObject,
+) -> Vec<(&'a LazyStack, &'a WrittenSearch)> {
+    let types = BTreeSet::from([object.object_type]);
+    let searches = list_searches(snapshot, &types).filter(|(reader, search)| {
+        reader.id != owner
+            && search.finds(object)
+            && search.place.compare(object.place) == PlaceMatch::Same
+    });
+    searches.collect()
 }
 
 /// Lists the objects that a lookup in stack `reader` may match, leaving out those that seem to
@@ -147,22 +159,10 @@ fn list_reachable<'a>(
     candidates
 }
 
-fn add_reader(
-    found: &mut ConsumersByAddress,
-    object: &WrittenObject,
-    reader: &LazyStack,
-    search: &WrittenSearch,
-) {
-    let consumer = to_affected_consumer(
-        reader.id,
-        search.address.to_string(),
-        search.location.clone(),
-    );
-    found
-        .entry((&object.address).into())
-        .or_default()
-        .push(AffectedConsumer {
-            is_read: true,
-            ..consumer
-        });
+fn to_reader(reader: &LazyStack, search: &WrittenSearch) -> AffectedConsumer {
+    let (block, location) = (search.address.to_string(), search.location.clone());
+    AffectedConsumer {
+        is_read: true,
+        ..to_affected_consumer(reader.id, block, location)
+    }
 }

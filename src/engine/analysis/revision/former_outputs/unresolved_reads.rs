@@ -16,21 +16,22 @@
 //! The candidates for such a read are the stacks whose address fits and that had the output in the
 //! base revision.
 
-use std::collections::BTreeSet;
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_base::files::file_name;
-use gantrycd_claims::{AffectedConsumer, Ambiguity, Confidence, HarmUncertainty, WeakUse};
+use gantrycd_claims::{
+    Access, AffectedConsumer, Ambiguity, Confidence, Environment, HarmUncertainty, Preference,
+    WeakUse, find_owners,
+};
 use gantrycd_identity::mention::PlainName;
 use gantrycd_inputs::project::{StackId, StateAddress};
 use gantrycd_plan::{GuessedRead, LazyStack};
 
 use super::may_name_output;
 use crate::revision::OlderSnapshot;
-use crate::revision::stack_edit::to_affected_consumer;
+use crate::revision::affected::to_affected_consumer;
 use crate::snapshot::Snapshot;
-use crate::sole_owner::{
-    find_sole_owner, has_nearer_candidate, is_environment_word, may_have_own_copy,
-};
 
 /// Words that appear in the state keys of unrelated stacks.
 const GENERIC_WORDS: [&str; 7] = [
@@ -43,63 +44,93 @@ const GENERIC_WORDS: [&str; 7] = [
     "tofu",
 ];
 
-/// Lists the consumers that read a `deleted` output from a state that may belong to `owner`, each
-/// with the output's name.
+/// A stack that a partly known address may refer to, with the addresses that it may write to. For a
+/// deleted stack, this is its old version.
+type Writer<'a> = (&'a LazyStack, Vec<StateAddress>);
+
+/// For each stack, lists the consumers that may read one of its `deleted` outputs, each with the
+/// output's name.
 pub(super) fn list_possible_readers<'a>(
     older: &OlderSnapshot,
     reviewed: &'a Snapshot,
-    owner: StackId,
-    deleted: &BTreeSet<&str>,
-) -> Vec<(&'a str, AffectedConsumer)> {
-    let owner = reviewed.stacks.lazy(owner);
-    let addresses = owner.list_state_globs();
+    deleted: &BTreeMap<StackId, BTreeSet<&str>>,
+) -> BTreeMap<StackId, Vec<(&'a str, AffectedConsumer)>> {
+    let names: BTreeSet<_> = deleted.values().flatten().copied().collect();
+    let revision = &older.revision;
+    let writers = LazyCell::new(|| {
+        let kept = older
+            .current
+            .stacks
+            .iter_lazy()
+            .filter(|it| !revision.deleted.contains_key(&it.id));
+        let stacks = kept.chain(revision.deleted.values());
+        Vec::from_iter(stacks.map(|it| (&**it, it.list_state_globs())))
+    });
+    let mut found = BTreeMap::<_, Vec<_>>::new();
     let stacks = reviewed.stacks.iter_lazy();
-    let mut readers = Vec::new();
-    for reader in stacks.filter(|it| may_name_output(it, deleted)) {
+    for reader in stacks.filter(|it| !names.is_empty() && may_name_output(it, &names)) {
         for read in reader.guessed_reads() {
-            if deleted.contains(read.name.as_str())
+            let name = read.name.as_str();
+            if names.contains(name)
                 && reviewed.claims.states.owners(&read.state).is_empty()
-                && let Some(address) = addresses.iter().find(|it| it.may_equal(&read.state))
-                && let Some(confidence) = rate_read(older, (reader, read), (owner, address))
+                && revision.former_owner(&read.state).is_none()
             {
-                let consumer = to_consumer(reviewed, reader.id, read, confidence);
-                readers.push((read.name.as_str(), consumer));
+                let loses = |stack| deleted.get(&stack).is_some_and(|it| it.contains(name));
+                for (owner, confidence) in
+                    rate_read(&older.current, (reader, read), &writers, loses)
+                {
+                    let consumer = to_consumer(reviewed, reader.id, read, confidence);
+                    found.entry(owner).or_default().push((name, consumer));
+                }
             }
         }
     }
-    readers
+    found
 }
 
-/// Rates the evidence that `read` refers to the compatible state at `address`. Returns `None` if
-/// the two keys have nothing specific in common, or if another stack is a likelier owner.
+/// Lists the stacks that `read` most likely refers to and that lose its output, and rates the
+/// evidence for each. A stack is left out if the two keys have nothing specific in common.
 fn rate_read(
-    older: &OlderSnapshot,
+    snapshot: &Snapshot,
     (reader, read): (&LazyStack, &GuessedRead),
-    (owner, address): (&LazyStack, &StateAddress),
-) -> Option<Confidence> {
-    let is_distinctive = names_stack(&read.state, address, owner);
-    if !is_distinctive && !has_same_key(&read.state, address) {
-        return None;
-    }
-    let candidates = list_candidates(older, reader.id, read);
-    if has_nearer_candidate(reader.id, owner.id, candidates.iter().copied()) {
-        return None;
-    }
-    let has_output = |stack: &LazyStack| {
-        stack.id != reader.id
-            && stack
-                .module()
-                .is_some_and(|it| it.outputs.contains(&read.name))
+    writers: &[Writer],
+    loses: impl Fn(StackId) -> bool,
+) -> Vec<(StackId, Confidence)> {
+    let may_have_output = |id| {
+        loses(id)
+            || snapshot.claims.has_stack(id)
+                && !snapshot.claims.facts(id).outputs.will_lack(&read.name)
     };
-    let is_assumed = is_distinctive
-        && reader.completeness.is_deployed()
-        && find_sole_owner(reader.id, &candidates) == Some(owner.id)
-        && !may_have_own_copy(&older.current.stacks, reader.id, owner.id, has_output);
-    Some(if is_assumed {
-        Confidence::Assumed(Ambiguity::UnknownState)
-    } else {
-        Confidence::Possible(Ambiguity::UnknownState)
-    })
+    let fitting = writers.iter().filter_map(|(stack, addresses)| {
+        let address = addresses.iter().find(|it| it.may_equal(&read.state))?;
+        (stack.id != reader.id && may_have_output(stack.id)).then_some((stack, address))
+    });
+    let fitting: Vec<_> = fitting.collect();
+    let candidates = fitting.iter().map(|(it, _)| (it.id, Access::SameScope));
+    let Some(owners) = find_owners(reader.id, candidates) else {
+        return Vec::new();
+    };
+    // A stack whose address doesn't fit only competes if the link would cross environments.
+    let is_own_copy = |(stack, _): &Writer| {
+        stack
+            .module()
+            .is_some_and(|it| it.outputs.contains(&read.name))
+            && stack.id != reader.id
+            && matches!(owners.compare(stack.id), Some(Preference::OwnEnvironment))
+    };
+    let is_broken = reader.completeness.is_deployed()
+        && owners.stacks.iter().all(|it| loses(*it))
+        && !writers.iter().any(is_own_copy);
+    let losing = fitting
+        .iter()
+        .filter(|(it, _)| owners.contains(it.id) && loses(it.id));
+    let rated = losing.filter_map(|(stack, address)| {
+        let is_distinctive = names_stack(&read.state, address, stack);
+        let confidence =
+            Confidence::uncertain(Ambiguity::UnknownState, is_distinctive && is_broken);
+        (is_distinctive || has_same_key(&read.state, address)).then_some((stack.id, confidence))
+    });
+    rated.collect()
 }
 
 fn has_same_key(read: &StateAddress, written: &StateAddress) -> bool {
@@ -119,30 +150,9 @@ fn names_stack(read: &StateAddress, written: &StateAddress, stack: &LazyStack) -
 
 fn list_words(key: &str) -> BTreeSet<&str> {
     let words = key.split(|it: char| !it.is_alphanumeric());
-    let is_generic = |word| GENERIC_WORDS.contains(&word) || is_environment_word(word);
+    let is_generic = |word| GENERIC_WORDS.contains(&word) || Environment::of(word).is_known();
     words
         .filter(|word| PlainName::find(word).is_some() && !is_generic(word))
-        .collect()
-}
-
-/// Lists the stacks that can have provided the output in the base revision, and the new stacks that
-/// it may have moved to.
-fn list_candidates(older: &OlderSnapshot, reader: StackId, read: &GuessedRead) -> Vec<StackId> {
-    let may_write = |stack: &LazyStack| {
-        let addresses = stack.list_state_globs();
-        addresses.iter().any(|it| it.may_equal(&read.state))
-    };
-    let may_have_output = |stack: StackId| {
-        let facts = match older.find_versions(stack) {
-            Some(versions) => older.snapshot.claims.facts(versions.old.id),
-            None => older.current.claims.facts(stack),
-        };
-        !facts.outputs.will_lack(&read.name)
-    };
-    let stacks = older.current.stacks.iter_lazy();
-    stacks
-        .filter(|it| it.id != reader && may_write(it) && may_have_output(it.id))
-        .map(|it| it.id)
         .collect()
 }
 

@@ -8,6 +8,7 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::OnceLock;
 
+use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::search::SearchType;
 use gantrycd_identity::{Address, ModulePath, ProviderRules, ResourceType};
 use gantrycd_inputs::config::{BlockRef, MoveEndpoint};
@@ -81,8 +82,8 @@ impl<'a> OtherStacks<'a> {
         has_no_records(stack) && address.any(|it| states.owners(it).len() > 1)
     }
 
-    /// Finds a stack that may already manage a new or imported object, through a resource that
-    /// couldn't be compared.
+    /// Finds a stack that may already manage a new or imported object, or an entry that it would
+    /// remove from a list, through a resource that couldn't be compared.
     pub(super) fn find_possible_owner(
         &self,
         stack: &Stack,
@@ -91,9 +92,15 @@ impl<'a> OtherStacks<'a> {
         let resource_type = &address.resource_type;
         let (_, own) = stack.tree.as_ref()?.find_resource(address)?;
         let name = LazyCell::new(|| stack.find_object_name(address));
+        let is_entry = |other: &str| OverlapType::is_entry_in_list(other, resource_type);
         let mut candidates = self.without_state.iter().filter(|it| {
             it.directory != stack.directory
-                && it.outline.coverage.uncompared_types.contains(resource_type)
+                && it
+                    .outline
+                    .coverage
+                    .uncompared_types
+                    .iter()
+                    .any(|it| it == resource_type || is_entry(it))
                 && may_share_scope(it, self.snapshot.stacks.lazy(stack.id), resource_type)
         });
         candidates.find_map(|other| {
@@ -101,9 +108,12 @@ impl<'a> OtherStacks<'a> {
             let found = blocks.find(|it| {
                 let block = other.resource(it.block).base();
                 // Skip the edited block itself, since environments share modules on purpose.
-                block.block().label() == Some(resource_type)
-                    && block.header_location() != own.base().header_location()
-                    && it.may_have_name(name.as_deref())
+                block.block().label().is_some_and(is_entry)
+                    || block.block().label() == Some(resource_type)
+                        && block.header_location() != own.base().header_location()
+                        && name
+                            .as_whole_text()
+                            .is_none_or(|name| it.name.may_match(name))
             })?;
             Some(EditObstacle::GapElsewhere(found.gap, vec![other.id]))
         })
@@ -187,7 +197,7 @@ impl<'a> OtherStacks<'a> {
         owner: &Stack,
         address: &Address,
     ) -> Option<EditObstacle> {
-        let name = owner.find_object_name(address)?;
+        let name = owner.find_object_name(address).as_whole_text()?.to_owned();
         let readers = self.list_without_state(|stack| {
             let mut reads = self.snapshot.claims.facts(stack.id).new_reads.iter();
             reads.any(|it| {

@@ -39,17 +39,19 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use gantrycd_analysis::{
-    Snapshot, find_abandoned_copy, find_stacks_relocated_from_copy, is_state_written,
+    FormerAddress, FormerObject, ObjectChange, Snapshot, find_abandoned_copy,
+    find_stacks_relocated_from_copy, former_objects, is_state_written,
 };
-use gantrycd_base::text::{capitalize, describe_stacks, quote, with_article};
-use gantrycd_claims::{RowOrStack, RowRef};
+use gantrycd_base::text::{capitalize, describe_stacks, quote};
+use gantrycd_claims::{AffectedConsumer, HarmUncertainty, RowOrStack, RowRef};
 use gantrycd_inputs::project::{StackId, StateAddress};
 use gantrycd_inputs::terragrunt::DeclaredDependency;
 use gantrycd_language::eval::Location;
-use gantrycd_plan::{IdentityAfter, LazyStack, object_noun};
+use gantrycd_plan::{IdentityAfter, LazyStack};
 use rustc_hash::FxHashMap;
 
 use super::abandoned_state::takes_other_state;
+use crate::evidence::certainty::describe_assumed_link;
 use crate::model::notes::{describe_assumed_apply, describe_assumed_scope};
 use crate::model::steps::{Add, Backend, ConsumerUpdate, Step};
 use crate::model::{Check, CheckScope, Finding, FindingNote, Severity, codes, no_fixes};
@@ -247,44 +249,55 @@ fn state_findings(
 /// Reports the blocks that depend on an object from a stack which the change deletes. This requires
 /// a base revision.
 fn object_findings(snapshot: &Snapshot) -> Vec<Finding> {
-    let Some(revision) = &snapshot.revision else {
-        return Vec::new();
+    let objects = former_objects(snapshot).iter();
+    let deleted = objects.filter(|it| it.change_kind == ObjectChange::StackDeleted);
+    let uses = deleted.flat_map(|object| object.consumers.iter().map(move |it| (object, it)));
+    let harmed = uses
+        .filter(|(_, it)| it.is_harmed() || it.uncertainty == Some(HarmUncertainty::EmptyState));
+    harmed
+        .filter_map(|(object, used)| object_finding(snapshot, object, used))
+        .collect()
+}
+
+fn object_finding(
+    snapshot: &Snapshot,
+    former: &FormerObject,
+    used: &AffectedConsumer,
+) -> Option<Finding> {
+    let (user, owner) = (used.party.stack, former.owner);
+    let (verb, result) = if used.is_read || matches!(former.address, FormerAddress::Output(_)) {
+        ("reads", "every plan fails")
+    } else {
+        ("uses", "that object will be gone")
     };
-    let findings = revision.orphaned_uses.iter().map(|used| {
-        let user = used.user;
-        let owner = used.owner;
-        let object = with_article(object_noun(&used.object.resource_type));
-        let (verb, result) = if used.is_read {
-            ("reads", "every plan fails")
-        } else {
-            ("uses", "that object will be gone")
-        };
-        let uncertainty = used.uncertainty.as_ref();
-        let assumption = [snapshot.stacks.get_lazy(user), revision.find_deleted(owner)]
-            .into_iter()
-            .flatten()
-            .any(|stack| stack.scopes.is_assumed_in(&used.object.id))
-            .then(|| describe_assumed_scope(&used.object.resource_type));
-        let mut finding = CHECK
-            .finding(
-                used.location.clone(),
-                capitalize(&format!(
-                    "{user} {verb} {object} from {}",
-                    owner.describe_deleted()
-                )),
-            )
-            .with_label(format!("{result} once {owner} is destroyed"))
-            .with_caveats(snapshot.base_of(owner).map(describe_assumed_apply))
-            .with_caveats(assumption)
-            .with_caveats(uncertainty.map(|it| {
-                FindingNote::from(format!("this assumes that {user} still needs it")).because(it)
-            }))
-            .with_step(Add::Update(vec![user], ConsumerUpdate::Dependency(owner)));
-        finding.parties.push(user.into());
-        finding.address = Some(used.address.clone());
-        finding
-    });
-    findings.collect()
+    let stacks = [
+        snapshot.stacks.lazy(user),
+        snapshot.revision.as_ref()?.find_deleted(owner)?,
+    ];
+    let scope = stacks.iter().find_map(|it| it.scopes.assumed().next());
+    let assumption =
+        describe_assumed_link(used).or(scope.map(|it| describe_assumed_scope(it.provider())));
+    let doubt = match &used.uncertainty {
+        Some(HarmUncertainty::Use(it)) => {
+            Some(FindingNote::from(format!("this assumes that {user} still needs it")).because(it))
+        }
+        _ => None,
+    };
+    let title = format!(
+        "{user} {verb} {} from {}",
+        former.address.describe(),
+        owner.describe_deleted()
+    );
+    let mut finding = CHECK
+        .finding(used.location.clone()?, capitalize(&title))
+        .with_label(format!("{result} once {owner} is destroyed"))
+        .with_caveats(snapshot.base_of(owner).map(describe_assumed_apply))
+        .with_caveats(assumption)
+        .with_caveats(doubt)
+        .with_step(Add::Update(vec![user], ConsumerUpdate::Dependency(owner)));
+    finding.parties.push(user.into());
+    finding.address = used.part.as_deref().map(String::from);
+    Some(finding)
 }
 
 /// Merges the findings of stacks that share a module or an included file. The merged finding

@@ -15,11 +15,11 @@
 use gantrycd_analysis::{
     FormerAddress, FormerObject, ObjectChange, Snapshot, former_objects, locate_deletion,
 };
-use gantrycd_base::text::{capitalize, describe_stacks, quote, with_article};
+use gantrycd_base::text::{capitalize, describe_stacks, quote};
 use gantrycd_claims::{
     AffectedConsumer, Ambiguity, Conflict, ConflictSubject, HarmUncertainty, WeakUse,
 };
-use gantrycd_identity::{Address, Mode, ModulePath, object_noun};
+use gantrycd_identity::{Address, Mode, ModulePath};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::NodeId;
 use gantrycd_language::eval::Location;
@@ -35,6 +35,7 @@ use crate::remedies::kept_object::{advise_on_loss, offer_to_keep};
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings: Vec<_> = former_objects(snapshot)
         .iter()
+        .filter(|it| it.change_kind != ObjectChange::StackDeleted)
         .filter_map(|it| finding(snapshot, it))
         .collect();
     // Instances of the same block often have the same consumers, and only need one finding.
@@ -60,13 +61,7 @@ fn finding(snapshot: &Snapshot, former: &FormerObject) -> Option<Finding> {
     let names = describe_stacks(&stacks);
     let quoted = quote(address.to_string());
     let ending = if stacks.len() == 1 { "s" } else { "" };
-    let object = match address {
-        FormerAddress::Output(name) => format!("the output {}", quote(name)),
-        FormerAddress::Block(block) => match Address::parse(block) {
-            Some(resource) => with_article(object_noun(&resource.resource_type)),
-            None => "an object".to_owned(),
-        },
-    };
+    let object = address.describe();
     let is_read = matches!(address, FormerAddress::Output(_))
         || conflict.consumers.iter().any(|it| it.is_read);
     let verb = if is_read { "read" } else { "use" };
