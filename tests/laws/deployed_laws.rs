@@ -35,7 +35,7 @@ use crate::predicted_plan::predict_plan;
 use crate::views::View;
 
 /// An `(owner, consumer)` pair, in which applying the owner harms the consumer.
-type Pair = (StackId, StackId);
+pub type Pair = (StackId, StackId);
 
 /// Returns the errors and warnings, which are the findings that fail `check`.
 fn errors_and_warnings(findings: &[Finding]) -> impl Iterator<Item = &Finding> {
@@ -65,7 +65,7 @@ fn list_pairs_harmed_by(findings: &[Finding], is_wanted: impl Fn(Harm) -> bool) 
 
 /// Lists the pairs in which the consumer reads or uses the owner's object, as opposed to managing
 /// it too. Only these must still be found when the stacks' accounts are unknown.
-fn list_consumer_pairs(findings: &[Finding]) -> BTreeSet<Pair> {
+pub fn list_consumer_pairs(findings: &[Finding]) -> BTreeSet<Pair> {
     let mut findings = findings.to_vec();
     findings.retain(|it| ["breaks-reader", "destroys-parent"].contains(&it.code));
     list_harmed_pairs(&findings)
@@ -82,7 +82,7 @@ fn pairs_without_finding(findings: &[Finding], pairs: &BTreeSet<Pair>) -> BTreeS
 }
 
 /// Formats a violation for each pair that went unreported in `view`.
-fn describe_unreported(view: impl std::fmt::Debug, pairs: BTreeSet<Pair>) -> Vec<String> {
+pub fn describe_unreported(view: impl std::fmt::Debug, pairs: BTreeSet<Pair>) -> Vec<String> {
     let pairs = pairs.into_iter();
     Vec::from_iter(pairs.map(|(owner, consumer)| {
         format!("{view:?}: no finding says that {owner} harms {consumer}")
@@ -140,7 +140,7 @@ pub fn affected_stack_is_still_named_without_state(case: &CaseRun) -> Violations
 }
 
 /// Like [`pairs_without_finding`], but only considers errors and warnings.
-fn pairs_without_warning(findings: &[Finding], pairs: &BTreeSet<Pair>) -> BTreeSet<Pair> {
+pub fn pairs_without_warning(findings: &[Finding], pairs: &BTreeSet<Pair>) -> BTreeSet<Pair> {
     let failures: Vec<_> = errors_and_warnings(findings).cloned().collect();
     pairs_without_finding(&failures, pairs)
 }

@@ -2,15 +2,20 @@
 //! `tests/data/cases`), such as "moving a value into a local doesn't change the findings".
 //! `table.rs` lists all laws.
 //!
-//! A case can opt out with an `EXCEPT LAW: REASON` line in its description. Its test fails once
-//! that exception is no longer needed. The last three functions are tests, which `main.rs`
-//! registers.
+//! A case can opt out with an `EXCEPT LAW: REASON` line in its description, or with `KNOWN-BUG` if
+//! that accepts a wrong result. Its test fails once the exception is no longer needed. The last four
+//! functions are tests, which `main.rs` registers.
 
 use std::fs;
 
-use super::case::{CASES, Case, in_repository};
+use super::case::{CASES, Case, in_repository, list_files};
 use super::case_run::CaseRun;
 use super::table::LAWS;
+
+const KNOWN_BUG: &str = "KNOWN-BUG ";
+
+/// The number of `KNOWN-BUG` lines. Lower it when you fix one, and never raise it.
+const KNOWN_BUGS: usize = 14;
 
 /// The messages that describe how one case violates a law. The list is empty if the law holds, and
 /// `None` if it doesn't apply to the case.
@@ -101,7 +106,11 @@ pub fn find_mistake(law: &str, case: &Case, violations: &[String]) -> Option<Str
 /// Lists the laws named in a case's `EXCEPT LAW, LAW: REASON` lines.
 fn list_exceptions(case: &Case) -> impl Iterator<Item = &str> {
     let lines = case.description.lines();
-    let exceptions = lines.filter_map(|line| line.trim_start_matches("# ").strip_prefix("EXCEPT "));
+    let exceptions = lines.filter_map(|line| {
+        let line = line.trim_start_matches("# ");
+        line.strip_prefix("EXCEPT ")
+            .or(line.strip_prefix(KNOWN_BUG))
+    });
     exceptions.flat_map(|line| {
         let (laws, _) = line
             .trim_end()
@@ -126,6 +135,15 @@ pub fn every_except_line_names_an_existing_invariant() {
             assert!(is_law, "{} names the unknown law {name}", case.name);
         }
     }
+}
+
+pub fn number_of_known_bugs_only_falls() {
+    let files = list_files(&in_repository("tests/data/cases")).into_iter();
+    let texts = files
+        .filter(|path| path.extension() == Some("txt".as_ref()))
+        .map(|path| fs::read_to_string(path).unwrap());
+    let count: usize = texts.map(|text| text.matches(KNOWN_BUG).count()).sum();
+    assert_eq!(count, KNOWN_BUGS);
 }
 
 pub fn missing_or_unnecessary_except_line_fails_the_case() {

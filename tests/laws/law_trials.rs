@@ -56,10 +56,13 @@ fn will_run(name: &str, is_ignored: bool, arguments: &Arguments) -> bool {
     !arguments.list && !arguments.is_filtered_out(&probe) && !arguments.is_ignored(&probe)
 }
 
-/// Lists a group's invariants, or just the one that `GANTRYCD_LAW` names.
+/// Lists a group's invariants, or just those that `GANTRYCD_LAW` names.
 fn list_laws(group: Group) -> impl Iterator<Item = &'static Law> {
     let only = std::env::var("GANTRYCD_LAW").ok();
-    let is_wanted = move |law: &Law| only.as_ref().is_none_or(|name| name == law.name);
+    let is_wanted = move |law: &Law| {
+        only.as_ref()
+            .is_none_or(|names| names.split(',').any(|it| it == law.name))
+    };
     LAWS.iter()
         .filter(move |law| law.group == group && is_wanted(law))
 }

@@ -28,6 +28,7 @@ mod link_laws;
 mod listed_law;
 mod loss_laws;
 mod older_texts;
+mod owner_laws;
 mod predicted_plan;
 mod recordings;
 mod remedy_law;
@@ -39,6 +40,7 @@ mod surface_law;
 mod table;
 mod toggles;
 mod typing_law;
+mod uncertain_links;
 mod unknown_values;
 mod unrelated_edit_law;
 mod verdict;
@@ -97,6 +99,7 @@ fn list_trials(arguments: &Arguments) -> Vec<Trial> {
         id_form_law::recorded_arns_fit_the_forms_of_their_types,
         law::missing_or_unnecessary_except_line_fails_the_case,
         law::every_except_line_names_an_existing_invariant,
+        law::number_of_known_bugs_only_falls,
         law::every_invariant_is_listed_in_the_readme,
         law_trials::invariant_that_applies_to_too_few_cases_fails_the_run,
         secret_laws::secrets_in_recorded_state_never_affect_cached_state_or_index_rows,

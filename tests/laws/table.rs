@@ -6,7 +6,7 @@ use super::law::Group::{Edit, Other, View};
 use super::law::Law;
 use super::{
     advice_law, allow_law, deployed_advice, deployed_laws, editor_laws, evidence_laws, filter_law,
-    followed_law, id_form_law, limit_law, link_laws, listed_law, loss_laws, remedy_law,
+    followed_law, id_form_law, limit_law, link_laws, listed_law, loss_laws, owner_laws, remedy_law,
     same_name_laws, scratch_law, secret_laws, spelling_laws, surface_law, typing_law,
     unrelated_edit_law, verdict_laws, view_laws,
 };
@@ -35,6 +35,9 @@ pub const LAWS: &[Law] = &[
     Law::new(View, "unread", 200, view_laws::unreadable_code_is_not_mistaken_for_a_deletion),
     Law::new(View, "knowledge", 100, deployed_laws::more_information_never_removes_a_warning),
     Law::new(View, "victim", 50, deployed_laws::affected_stack_is_still_named_without_state),
+    Law::new(View, "setup", 40, owner_laws::setup_never_removes_a_warning_about_an_assumed_link),
+    Law::new(View, "bystander", 40, owner_laws::unrelated_stack_does_not_hide_a_breaking_change),
+    Law::new(View, "directory", 40, owner_laws::deleting_a_directory_fails_whenever_deleting_its_blocks_does),
     // These check what the editor and `check --since` report for a case's edit.
     Law::new(Edit, "behind", 100, deployed_laws::outdated_branch_has_the_same_findings_as_its_merge),
     Law::new(Edit, "applied", 20, deployed_laws::affected_stack_is_still_named_after_the_apply),

@@ -8,6 +8,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::path::PathBuf;
 use std::sync::LazyLock;
 
 use gantrycd_analysis::Snapshot;
@@ -24,7 +25,7 @@ use crate::verdict::Verdict;
 pub const COPY_DIRECTORY: &str = "other-account";
 
 /// Captures the account ID in an AWS provider's `allowed_account_ids`.
-static ACCOUNT: LazyLock<Regex> =
+pub static ACCOUNT: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"allowed_account_ids\s*=\s*\["(\d+)"\]"#).unwrap());
 
 /// A variant of a case. In these names, the *owner* is an edited stack, and a *consumer* is any
@@ -225,6 +226,14 @@ fn beside_copy(edit: Edit, complete: &Snapshot) -> Option<Edit> {
     }
     // Mark the copies as deployed too.
     for id in complete.stacks.ids() {
+        // Without a `provider` block, a copy would have the same credentials as its original.
+        let copy = root.join(COPY_DIRECTORY).join(id.name());
+        let has_provider =
+            |path: &PathBuf| fs::read_to_string(path).is_ok_and(|it| it.contains("provider \""));
+        if copy.join("main.tf").exists() && !list_files(&copy).iter().any(has_provider) {
+            let provider = to_other_account("provider \"aws\" {}\n");
+            append(&copy.join("provider.tf"), &provider);
+        }
         append(
             &root.join("gantrycd.hcl"),
             &declare_without_scope(&format!("{COPY_DIRECTORY}/{}", id.name())),
@@ -239,7 +248,7 @@ fn beside_copy(edit: Edit, complete: &Snapshot) -> Option<Edit> {
 }
 
 /// Rewrites a file to use a different profile, different bucket names and different account IDs.
-fn to_other_account(text: &str) -> String {
+pub fn to_other_account(text: &str) -> String {
     static REPLACEMENTS: LazyLock<[(Regex, &str); 4]> = LazyLock::new(|| {
         [
             // Remove the existing profiles.
