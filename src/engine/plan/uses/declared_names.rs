@@ -130,8 +130,11 @@ impl NameSearch<'_, '_> {
                 let value = evaluation.argument(&call, CALL_NAME);
                 let mut names = Vec::new();
                 if let Some(text) = value.to_visible_text() {
-                    // Without a resource type, a single word is too likely to match by chance.
-                    let name = PlainName::find(&text).filter(PlainName::has_several_parts);
+                    // Without a resource type, a single word is too likely to match by chance. A
+                    // computed name, such as `"${var.env}logs"`, merely lacks separators.
+                    let is_computed = value.origin.as_ref().is_some_and(|it| it.is_computed);
+                    let name =
+                        PlainName::find(&text).filter(|it| is_computed || it.has_several_parts());
                     names.extend(name.map(|it| evaluation.to_own_name(it, &text, CALL_NAME)));
                     // Network modules put their `name` input in the `Name` tag.
                     let tag = PlainName::for_name_tag(TextHash::new(&text));

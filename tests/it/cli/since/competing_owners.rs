@@ -195,6 +195,25 @@ fn state_keeps_the_warning_about_a_renamed_module_that_is_not_downloaded() {
 }
 
 #[test]
+fn module_name_without_separators_is_only_a_clue_if_it_is_computed() {
+    let lookup = TOPIC_LOOKUP.replace(r#"= "sales""#, r#"= "prodsales""#);
+    for (name, fails) in [("${var.env}sales", true), ("prodsales", false)] {
+        let call = formatdoc! {r#"
+            variable "env" {{}}
+            module "topic" {{
+              source = "terraform-aws-modules/sns/aws"
+              name   = "{name}"
+            }}
+        "#};
+        let repository = with_unknown_accounts(&[("base", &call), ("app", &lookup)]);
+        repository.write("base/terraform.tfvars", r#"env = "prod""#);
+        repository.commit();
+        repository.edit("base/main.tf", "sales", "orders");
+        assert_eq!(!list_failures(&repository).is_empty(), fails, "{name}");
+    }
+}
+
+#[test]
 fn default_of_a_new_variable_is_assumed_with_or_without_state() {
     let repository = with_unknown_accounts(&[("base", TOPIC), ("app", TOPIC_LOOKUP)]);
     let code = formatdoc! {r#"
