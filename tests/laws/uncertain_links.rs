@@ -156,6 +156,8 @@ pub fn add_bystanders(mut edit: Edit, (owner, consumer): Pair) -> Option<Edit> {
     });
     let mut copies = vec![("worker", renamed)];
     if code.contains(r#"provider "aws""#) {
+        // A generated ID is unique, so the copy can't refer to the same VPC.
+        let code = code.replace("\"vpc-", "\"vpc-0");
         copies.push(("partner", to_other_account(&code)));
     }
     for (suffix, code) in copies {

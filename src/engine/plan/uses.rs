@@ -54,7 +54,9 @@ pub(super) use references::find_result_references;
 pub use references::{FoundAttribute, Reference};
 pub use search_criteria::{Criterion, find_search};
 pub(super) use searchable_objects::assume_properties;
-pub use searchable_objects::{SearchableObject, recorded_scope, searchable_objects};
+pub use searchable_objects::{
+    SearchableObject, find_unread_successor, recorded_scope, searchable_objects,
+};
 pub use second_matches::{ExactSearch, NewMatchCandidate, SearchChanges};
 pub(super) use second_matches::{find_search_changes, list_exact_searches};
 pub use unknown_ids::reports_unknown_ids;

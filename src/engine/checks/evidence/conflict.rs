@@ -323,7 +323,7 @@ fn describe_uncertainty(
             stack,
         ),
         HarmUncertainty::Successor(uncertainty) => explain(
-            format!("{cause} may create an object with the same name"),
+            format!("{cause} may create an object in its place"),
             uncertainty,
             cause,
         ),

@@ -12,7 +12,6 @@
 //! Applying `network` destroys nothing, but the data source fails afterwards, unless another VPC
 //! has or receives the old tag.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use gantrycd_identity::search::{Property, PropertyKind, SearchType, TextHash, to_attribute_form};
@@ -25,7 +24,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::evaluation::{
     BlockInstance, Evaluation, Evaluations, Instance, PlannedObject, ResolvedProviderBlock,
 };
-use crate::model::{Action, ExceededLimits, ObjectScope, ResolvedRow, Stack};
+use crate::model::{Action, ExceededLimits, ObjectScope, ResolvedRow, Stack, Uncertainty};
 use crate::predict::{successors_in_unread_modules, with_evaluations};
 
 use super::object_properties::{ObjectProperties, new_properties, properties_after_update};
@@ -104,7 +103,7 @@ fn predict_changes(stack: &Stack) -> ObjectChanges {
             ))
         });
         let mut changes = ObjectChanges::new(stack, updated.collect());
-        changes.new = new_searchable_objects(evaluations, stack, &changes.changed_rows);
+        changes.new = new_searchable_objects(evaluations, stack);
         changes.limits = evaluations.with_defaults.take_exceeded_limits();
         changes
     });
@@ -189,17 +188,12 @@ fn updated_properties(
     }))
 }
 
-/// Lists the objects that the next apply may create. `changed` holds the rows that data sources may
-/// no longer find.
-fn new_searchable_objects(
-    evaluations: &Evaluations,
-    stack: &Stack,
-    changed: &[RowId],
-) -> Vec<SearchableObject> {
+/// Lists the objects that the next apply may create.
+fn new_searchable_objects(evaluations: &Evaluations, stack: &Stack) -> Vec<SearchableObject> {
     let recorded = stack.records_enumerated().map(|(id, _)| &stack.rows[id]);
     let kept = recorded.filter(|row| row.keeps_object());
     let kept: FxHashSet<_> = kept.map(ResolvedRow::planned_address).collect();
-    let mut objects = objects_in_unread_modules(evaluations, stack, changed);
+    let mut objects = Vec::new();
     for (module_node, node) in evaluations.tree.current_nodes() {
         for (resource, block) in node.module.resources().iter().enumerate() {
             if let Some((Mode::Managed, resource_type, _)) = block.base().resource()
@@ -250,24 +244,13 @@ fn new_object(
     }
 }
 
-fn objects_in_unread_modules(
-    evaluations: &Evaluations,
-    stack: &Stack,
-    changed: &[RowId],
-) -> Vec<SearchableObject> {
-    let changed = changed.iter().map(|row| &stack.rows[*row]);
-    let types: BTreeSet<_> = changed.map(|row| &*row.address.resource_type).collect();
-    let objects = successors_in_unread_modules(evaluations, &types)
-        .into_iter()
-        .filter_map(|successor| {
-            Some(SearchableObject {
-                row: None,
-                object_type: SearchType::find(&successor.resource_type)?.finds,
-                scope: ObjectScope::default(),
-                properties: ObjectProperties::default(),
-            })
-        });
-    objects.collect()
+/// Names a module that wasn't read, and that may create an object of this type.
+pub fn find_unread_successor(stack: &Stack, resource_type: &str) -> Option<Uncertainty> {
+    let find = |it: &Evaluations| successors_in_unread_modules(it, &[resource_type].into()).pop();
+    match stack.saved_plan() {
+        Some(_) => None,
+        None => with_evaluations(stack, find).flatten()?.uncertainty,
+    }
 }
 
 fn find_provider_block<'a>(

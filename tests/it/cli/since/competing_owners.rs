@@ -112,6 +112,20 @@ fn new_module_call_only_takes_over_from_a_deleted_one_with_the_same_source() {
 }
 
 #[test]
+fn unrelated_module_that_is_not_downloaded_does_not_hide_a_broken_tag_lookup() {
+    let subnet = r#"resource "aws_subnet" "db" { tags = { Tier = "db" } }"#;
+    let call = r#"module "alerts" { source = "terraform-aws-modules/sns/aws" }"#;
+    for source in ["aws_subnet", "aws_subnets"] {
+        for edited in ["", &subnet.replace(r#"= "db""#, r#"= "data""#)] {
+            let lookup = format!(r#"data "{source}" "db" {{ tags = {{ Tier = "db" }} }}"#);
+            let repository = with_unknown_accounts(&[("net", subnet), ("app", &lookup)]);
+            repository.write("net/main.tf", format!("{edited}\n{call}"));
+            assert_eq!(repository.new_findings(), ["warning breaks-reader net"]);
+        }
+    }
+}
+
+#[test]
 fn deleting_a_directory_breaks_the_consumers_of_its_uncertain_names() {
     let from_file = TOPIC.replace(r#"= "sales""#, r#"= file("${path.module}/../name.txt")"#);
     for (owner, consumer) in [

@@ -13,9 +13,11 @@
 //! evaluated if an apply changes all of those objects, and are then matched against the objects
 //! that will exist after the apply.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
+use gantrycd_claims::HarmUncertainty::Successor;
 use gantrycd_claims::{
     AffectedConsumer, Conflict, ConflictSubject, RowRef, Timing, WaitReason, is_searched,
     searches_of,
@@ -24,7 +26,8 @@ use gantrycd_identity::Mode;
 use gantrycd_identity::search::{FILTER_BLOCK, SearchType};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::uses::{
-    Criterion, ObjectProperties, SearchableObject, find_search, recorded_scope, searchable_objects,
+    Criterion, ObjectProperties, SearchableObject, find_search, find_unread_successor,
+    recorded_scope, searchable_objects,
 };
 use gantrycd_plan::{LazyStack, ObjectScope};
 use rustc_hash::FxHashMap;
@@ -51,6 +54,8 @@ pub(super) fn add_broken_searches(
 ) {
     // Many stacks perform the same lookup, so cache the results.
     let mut results = FxHashMap::default();
+    let resource_type = &snapshot.address(owner).resource_type;
+    let successor = LazyCell::new(|| find_unread_successor(snapshot.stack(owner), resource_type));
     let mut consumers: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for (reader, owners) in endangered {
         let Some(search_type) = SearchType::find(&snapshot.address(reader).resource_type) else {
@@ -78,13 +83,14 @@ pub(super) fn add_broken_searches(
             continue;
         };
         let facts = snapshot.claims.facts(reader.stack);
+        let uncertainty = facts.reader_uncertainty(search.uncertainty.as_ref());
         let joins_users = is_removed && !search_type.is_list;
         consumers
             .entry((joins_users, owners))
             .or_default()
             .push(AffectedConsumer {
                 part: Some(lost.clone()),
-                uncertainty: facts.reader_uncertainty(search.uncertainty.as_ref()),
+                uncertainty: uncertainty.or_else(|| successor.clone().map(Successor)),
                 ..AffectedConsumer::new(reader, false)
             });
     }

@@ -208,7 +208,6 @@ fn lookup_that_may_still_find_an_object_is_not_reported() {
         vpc("x", TAGGED_CORE) + &vpc("new", TAGGED_MAIN),
         vpc("new", "tags = { Name = var.unset }"),
         unknown_count,
-        r#"module "vpc" { source = "acme/vpc/aws" }"#.to_owned(),
         // The VPC leaves the state without being destroyed.
         removed.to_owned(),
     ] {
@@ -224,6 +223,14 @@ fn lookup_that_may_still_find_an_object_is_not_reported() {
     // A wildcard can't be compared with the old tag, whose value isn't kept.
     let by_pattern = vpc_stacks(&vpc("x", TAGGED_CORE), r#"tags = { Name = "ma*" }"#, "");
     assert_eq!(titles(&by_pattern), [""; 0]);
+}
+
+#[test]
+fn module_that_is_not_installed_only_lowers_a_broken_lookup_to_a_warning() {
+    let owner = r#"module "vpc" { source = "acme/vpc/aws" }"#;
+    let found = findings(&vpc_stacks(owner, TAGGED_MAIN, ""));
+    let severities = Vec::from_iter(found.iter().map(|it| it.severity));
+    assert_eq!(severities, [Severity::Warning]);
 }
 
 #[test]
