@@ -137,8 +137,8 @@ fn check_breaking_changes_on_screen(neovim: &Path) {
     editor.wait_for("The next apply destroys a subnet that stack `live/web` uses");
     check_references_list_the_consumer(&editor);
 
-    // Rename the bucket by replacing `uploads` with `files`, which forces replacement. The message
-    // must appear only once, even with the bucket's hover open (`2GK`).
+    // Rename the bucket by replacing `uploads` with `files`, which forces replacement. The bucket's
+    // hover (`2GK`) covers the message below it, and must not repeat it.
     editor.press(&[
         ":edit live/account/storage.tf",
         "Enter",
@@ -150,11 +150,11 @@ fn check_breaking_changes_on_screen(neovim: &Path) {
     editor.press(&["2GK"]);
     editor.wait_for("Also managed by");
     editor.wait_until("the hover does not repeat the message", |screen| {
-        screen.matches(message).count() == 1
+        !screen.contains(message)
     });
 
     // Close the hover by moving the cursor (`0j`), turn on Neovim's own display of diagnostics as
-    // virtual lines, and undo. After the same edit, the message must again appear only once.
+    // virtual lines, and undo. After the same edit, the message must appear only once.
     editor.press(&[
         "0j:lua vim.diagnostic.config({ virtual_lines = true })",
         "Enter",

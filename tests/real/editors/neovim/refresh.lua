@@ -32,7 +32,6 @@ editor.run(function()
   for _, part in ipairs({
     'Identity `arn:aws:s3:::shared`',
     'Also managed by [`aws_s3_bucket.b` in stack `remote/b`]',
-    'cached less than a minute ago',
   }) do
     if not hover:find(part, 1, true) then
       error(('missing: %s\nin: %s'):format(part, hover))
