@@ -158,7 +158,10 @@ fn create_repository() -> Example {
 /// Starts a new server, and returns its diagnostics as sorted `FILE:LINE MESSAGE` strings, with
 /// zero-based lines.
 fn list_fresh_diagnostics(workspace: &Example) -> Vec<String> {
-    let mut editor = TestEditor::start(workspace.root());
+    // The real editors can open a recipe, which changes how the help refers to it.
+    let mut editor = TestEditor::builder(workspace.root())
+        .capabilities(json!({ "window": { "showDocument": { "support": true } } }))
+        .start();
     let mut lines = Vec::new();
     for (path, diagnostics) in editor.all_diagnostics() {
         for diagnostic in &diagnostics.list {
