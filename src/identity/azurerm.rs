@@ -12,7 +12,7 @@ mod ids;
 use arcstr::ArcStr;
 
 use self::behavior::AzureBehavior;
-use super::placeholder::is_placeholder;
+use super::placeholder::{ANY_ACCOUNT, is_placeholder};
 use super::{DefaultTagsSyntax, IdentityRule, ProviderRules, TagRules, TagScheme};
 use crate::contract::shared_rules::{DECLARED_ID, FOREIGN_ID, OPT_OUT_TAG, REALM};
 
@@ -96,7 +96,7 @@ fn check_subscription(subscription: &str) -> Result<(), &'static str> {
 fn normalize_path(path: &str) -> Result<String, &'static str> {
     let (subscription, pairs) = path.split_once('/').unwrap_or((path, ""));
     let mut normal = [PREFIX, subscription].concat();
-    if !is_placeholder(subscription) {
+    if !is_placeholder(subscription) && subscription != ANY_ACCOUNT {
         check_subscription(subscription)?;
         normal.make_ascii_lowercase();
     }

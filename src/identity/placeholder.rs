@@ -19,6 +19,10 @@ const LOOKUP_START: &str = "‹?";
 /// The placeholder for an unknown account, region or similar part of one provider configuration.
 pub const UNKNOWN_PART: &str = "‹›";
 
+/// Stands for an unknown account, project or subscription while guessing what an argument refers to.
+/// It looks like an AWS account, so that an ARN containing it is still valid.
+pub const ANY_ACCOUNT: &str = "999999999999";
+
 /// The placeholder for a region or zone that the configuration leaves to the environment.
 pub const UNSET_LOCATION: &str = "‹.›";
 

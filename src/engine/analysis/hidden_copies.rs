@@ -43,11 +43,17 @@ pub(crate) fn has_hidden_copy(
 }
 
 /// Whether a stack has a resource whose object may be called `name`, although that wasn't found by
-/// comparing names.
-pub(crate) fn may_declare_name(stack: &LazyStack, resource_type: &str, name: &TextPattern) -> bool {
+/// comparing names. `is_compared` says whether the consumer was matched by name at all.
+pub(crate) fn may_declare_name(
+    stack: &LazyStack,
+    resource_type: &str,
+    name: &TextPattern,
+    is_compared: bool,
+) -> bool {
     // A name that is fully known, from the code or from state, has already been compared.
     let is_open = |own: &TextPattern| {
-        name.as_whole_text().is_none()
+        !is_compared
+            || name.as_whole_text().is_none()
             || own.as_whole_text().is_none() && stack.real_state().is_none()
     };
     stack.manages_type(resource_type)

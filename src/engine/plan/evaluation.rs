@@ -100,7 +100,7 @@ pub(super) use compared_arguments::ArgumentReading;
 pub(super) use config_reader::StackConfigReader;
 pub(super) use defaults::{Evaluated, Evaluations};
 pub(crate) use definitions::{ModuleSymbol, named_symbol};
-pub(super) use guesses::{ANY_ACCOUNT, Guesses};
+pub(super) use guesses::Guesses;
 pub(super) use ignored_removals::is_ignored_removal;
 pub use inspection::{InspectedExpression, InspectedValue};
 pub(super) use instance_lists::Instance;

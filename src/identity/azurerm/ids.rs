@@ -7,6 +7,7 @@
 
 use super::PREFIX;
 use crate::mention::{IdRules, NormalId};
+use crate::placeholder::ANY_ACCOUNT;
 
 pub(super) const ID_RULES: IdRules = IdRules {
     normalize: |text| {
@@ -19,12 +20,15 @@ pub(super) const ID_RULES: IdRules = IdRules {
 
 const GUID_LENGTH: usize = 36;
 
-/// Returns `text` if it has the form `/subscriptions/GUID/…`.
+/// Returns `text` if it has the form `/subscriptions/GUID/…`, where the GUID may be guessed.
 fn find_resource_id(text: &str) -> Option<&str> {
     let (prefix, path) = text.as_bytes().split_at_checked(PREFIX.len())?;
+    let has_guid = || {
+        path.get(GUID_LENGTH) == Some(&b'/')
+            && (path[..GUID_LENGTH].iter()).all(|byte| byte.is_ascii_hexdigit() || *byte == b'-')
+    };
     let is_id = prefix.eq_ignore_ascii_case(PREFIX.as_bytes())
-        && path.get(GUID_LENGTH) == Some(&b'/')
-        && (path[..GUID_LENGTH].iter()).all(|byte| byte.is_ascii_hexdigit() || *byte == b'-');
+        && (has_guid() || path.starts_with(ANY_ACCOUNT.as_bytes()));
     is_id.then_some(text)
 }
 

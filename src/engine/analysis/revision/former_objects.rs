@@ -52,22 +52,19 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
     }
     let mut objects = Vec::new();
     for ((owner, change_kind), by_address) in found.0 {
-        objects.extend(
-            by_address
-                .into_iter()
-                .map(|(address, consumers)| FormerObject {
-                    causes: match (change_kind, &address) {
-                        (ObjectChange::Gone, FormerAddress::Block(it)) => {
-                            locate_causes(older, owner, it)
-                        }
-                        _ => Vec::new(),
-                    },
-                    owner,
-                    address,
-                    change_kind,
-                    consumers,
-                }),
-        );
+        for (address, consumers) in by_address {
+            let causes = match (change_kind, &address) {
+                (ObjectChange::Gone, FormerAddress::Block(it)) => locate_causes(older, owner, it),
+                _ => Vec::new(),
+            };
+            objects.push(FormerObject {
+                owner,
+                address,
+                change_kind,
+                consumers,
+                causes,
+            });
+        }
     }
     objects
 }

@@ -20,7 +20,7 @@ use gantrycd_base::versions::Versions;
 use gantrycd_claims::{
     NameOwner, Owners, User, list_objects_named, list_uses_of_name, may_mean_in_same_scope,
 };
-use gantrycd_identity::placeholder::UNKNOWN_PART;
+use gantrycd_identity::placeholder::{ANY_ACCOUNT, UNKNOWN_PART};
 use gantrycd_identity::{Address, CLOUDS, ProviderRules, ResourceType, find_ids};
 use gantrycd_inputs::project::{AssumedScopes, StackId};
 use gantrycd_plan::assumed::ChangedValues;
@@ -99,8 +99,8 @@ struct ChangedName<'a> {
     owner: NameOwner<'a>,
     /// The base version of the stack that declares the name, and the resource's address in it.
     resource: (&'a LazyStack, Address),
-    /// The object's ID with a placeholder for the scope, if that is the only unknown part.
-    unscoped_id: Option<&'a str>,
+    /// The object's ID with a placeholder for the scope, if no other part is unknown.
+    unscoped_id: Option<String>,
 }
 
 impl<'a> ChangedBlocks<'a> {
@@ -152,33 +152,33 @@ fn list_names<'a>(
     is_wanted: impl Fn(&Address) -> bool,
 ) -> Vec<ChangedName<'a>> {
     let facts = older.snapshot.claims.facts(old.id);
-    let select =
-        |address: &Address| find_cloud(&address.resource_type).filter(|_| is_wanted(address));
+    let ids: BTreeMap<_, _> = facts.managed_ids().map(|it| (it.address, it)).collect();
     let mut names = Vec::new();
-    let unscoped = facts.managed_ids().filter(|it| it.missing_scope.is_some());
-    let unscoped: BTreeMap<_, _> = unscoped.map(|it| (it.address, it.id)).collect();
-    for declared in old.argument_ids().declared.iter() {
-        if let Some(address) = Address::parse(&declared.block.address)
-            && let Some(provider) = select(&address)
-        {
-            names.push(ChangedName {
+    let mut add = |address: &Address, owner, scope: Option<&str>| {
+        let unscoped_id = ids.get(address).and_then(|it| match it.missing_scope {
+            Some(_) => Some(it.id.to_owned()),
+            None => Some(it.id.replacen(scope?, UNKNOWN_PART, 1)),
+        });
+        names.extend(
+            find_cloud(&address.resource_type).map(|provider| ChangedName {
                 provider,
-                owner: NameOwner::declared(facts, declared),
-                unscoped_id: unscoped.get(&address).copied(),
-                resource: (old, address),
-            });
+                owner,
+                resource: (old, address.clone()),
+                unscoped_id,
+            }),
+        );
+    };
+    for declared in old.argument_ids().declared.iter() {
+        if let Some(address) = Address::parse(&declared.block.address).filter(&is_wanted) {
+            add(&address, NameOwner::declared(facts, declared), None);
         }
     }
-    for (row, record) in old.temporary_records().unpack_all().iter().enumerate() {
-        if let Some(provider) = select(&record.row.address) {
-            names.extend(
-                NameOwner::recorded(facts, row.into()).map(|owner| ChangedName {
-                    provider,
-                    owner,
-                    resource: (old, record.row.address.clone()),
-                    unscoped_id: None,
-                }),
-            );
+    let records = old.temporary_records();
+    let rows = records.unpack_all().iter().map(|it| &it.row).enumerate();
+    for (at, row) in rows.filter(|(_, row)| is_wanted(&row.address)) {
+        let scope = ProviderRules::behavior_for(&row.provider).recorded_scope(row);
+        for owner in NameOwner::recorded(facts, at.into()) {
+            add(&row.address, owner, scope.as_deref());
         }
     }
     names
@@ -213,11 +213,13 @@ impl<'a> ConsumerSearch<'a> {
             users.filter(|it| may_mean_in_same_scope(claims, it, name.owner, configured)),
         );
         // Cached state only keeps the hash of an ARN, so we have to complete the ID with each
-        // consumer's own account and look for that.
-        if let Some(id) = name.unscoped_id {
-            for (scope, stacks) in &self.stacks_by_scope {
-                let is_in_scope =
-                    |it: &User| it.mention().is_some_and(|(it, _)| stacks.contains(&it));
+        // consumer's own account, or the placeholder for an unknown one, and look for that.
+        if let Some(id) = &name.unscoped_id {
+            for scope in self.stacks_by_scope.keys().chain([&ANY_ACCOUNT]) {
+                let stacks = self.stacks_by_scope.get(scope);
+                let is_in_scope = |it: &User| {
+                    stacks.is_none_or(|all| it.mention().is_some_and(|(it, _)| all.contains(&it)))
+                };
                 find_ids(&id.replace(UNKNOWN_PART, scope), &mut |id, _| {
                     users.extend(list_uses_of_name(claims, id, configured).filter(is_in_scope));
                 });
@@ -266,7 +268,8 @@ impl<'a> ConsumerSearch<'a> {
         }
         let (old, address) = &name.resource;
         let text = old.force().find_object_name(address);
-        let may_declare = |it: &LazyStack| may_declare_name(it, &address.resource_type, &text);
+        let may_declare =
+            |it: &LazyStack| may_declare_name(it, &address.resource_type, &text, true);
         for consumer in consumers {
             self.pair(provider, &consumer, &owners, may_declare);
         }

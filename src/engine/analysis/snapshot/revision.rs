@@ -52,15 +52,16 @@ pub struct Revision {
 }
 
 impl Revision {
-    /// Lists the deleted stacks that have no state and whose configuration doesn't reveal all of
-    /// their object IDs, so that some of their consumers can't be found.
+    /// Lists the deleted stacks that have no state and whose configuration doesn't reveal their state
+    /// address or all of their object IDs, so that some of their consumers can't be found.
     pub(crate) fn list_deleted_without_ids(&self) -> impl Iterator<Item = StackId> {
         let deleted = self.deleted.values().filter(|stack| {
             let mut gaps = stack.outline.coverage.gaps.keys();
             stack.state.is_none()
                 && stack.completeness.is_deployed()
                 && self.relocated_stacks(stack.id).is_empty()
-                && gaps.any(|reason| *reason != GapReason::UnsupportedProvider)
+                && (stack.address_gap().is_some()
+                    || gaps.any(|reason| *reason != GapReason::UnsupportedProvider))
         });
         deleted.map(|it| it.id)
     }

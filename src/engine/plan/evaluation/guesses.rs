@@ -18,6 +18,7 @@ use std::cell::OnceCell;
 use std::sync::Arc;
 
 use gantrycd_identity::mention::{Guess, GuessedName, PlainName, WordHash};
+use gantrycd_identity::placeholder::ANY_ACCOUNT;
 use gantrycd_identity::{IdHash, PlacementPart};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_language::eval::{Type, Value};
@@ -25,8 +26,7 @@ use rustc_hash::FxHashSet;
 
 use super::{Evaluation, Evaluations, InstanceId};
 
-/// Placeholders for an unknown account and an unknown region, formatted like real ones.
-pub(crate) const ANY_ACCOUNT: &str = "999999999999";
+/// The placeholder for an unknown region, formatted like a real one.
 const ANY_REGION: &str = "us-any-9";
 
 /// The word on either side of a variable's name in its placeholder.

@@ -17,6 +17,7 @@ use arcstr::ArcStr;
 use gantrycd_identity::mention::{
     Guess, GuessedName, NameForm, OwnName, PlainName, ReferringType, TypeWords, WordHash,
 };
+use gantrycd_identity::placeholder::ANY_ACCOUNT;
 use gantrycd_identity::search::TextHash;
 use gantrycd_identity::{Address, IdHash, Mode, PlacementPart, ResourceType};
 use gantrycd_inputs::config::MergedBlock;
@@ -25,7 +26,7 @@ use gantrycd_inputs::state::saved_plan::ResourceAction;
 use gantrycd_language::eval::Location;
 use serde::{Deserialize, Serialize};
 
-use crate::evaluation::{ANY_ACCOUNT, Evaluations, Guesses, PlannedObject};
+use crate::evaluation::{Evaluations, Guesses, PlannedObject};
 use crate::model::{Action, Place, Stack};
 
 use super::object_names::{ObjectName, RecordedPlaces, complete_by_plan, list_recorded_names};

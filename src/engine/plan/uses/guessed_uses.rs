@@ -23,11 +23,12 @@
 //! name, so that the lookup can be matched like any other mention.
 
 use gantrycd_identity::mention::{Guess, PlainName, TargetTypes, replace_accounts};
+use gantrycd_identity::placeholder::ANY_ACCOUNT;
 use gantrycd_identity::search::{FILTER_BLOCK, NAME_TAG, SearchType, TAG_FILTER, TextHash};
 use gantrycd_identity::{Address, IdHash, Mention, MentionKind};
 use gantrycd_language::eval::Value;
 
-use crate::evaluation::{ANY_ACCOUNT, BlockInstance, Evaluation, Evaluations, Guesses};
+use crate::evaluation::{BlockInstance, Evaluation, Evaluations, Guesses};
 
 use super::using_blocks::UsingBlock;
 

@@ -13,7 +13,7 @@ use arcstr::ArcStr;
 use serde::{Deserialize, Serialize, Serializer};
 
 use crate::config::BackendConfig;
-use crate::project::{DEFAULT_WORKSPACE, StackInput, relative};
+use crate::project::{DEFAULT_WORKSPACE, StackInput, locating_arguments, relative};
 use gantrycd_language::eval::TextPattern;
 
 /// Identifies a state by the backend arguments that locate it. Credentials, locking and encryption
@@ -169,8 +169,13 @@ impl StackInput {
         if let Some(AddressGap::Arguments { missing, unknown }) = self.address_gap() {
             // In a service such as HCP Terraform, `workspaces` isn't a string, and the workspace
             // completes the address.
-            let names = missing.into_iter().chain(unknown);
-            for name in names.filter(|name| *name != "workspaces") {
+            let mut names = Vec::from_iter(missing.iter().chain(&unknown).copied());
+            // If a required argument is left to `init`, an optional one probably is too.
+            if !missing.is_empty() {
+                let locating = locating_arguments(&backend.kind).iter();
+                names.extend(locating.filter(|it| !backend.arguments.contains_key(**it)));
+            }
+            for name in names.into_iter().filter(|name| *name != "workspaces") {
                 backend.arguments.insert(name.into(), Some("*".into()));
             }
         }

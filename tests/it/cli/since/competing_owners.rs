@@ -190,6 +190,52 @@ fn state_of_either_stack_keeps_the_warning_about_a_name_with_an_unknown_variable
 }
 
 #[test]
+fn arn_with_an_unknown_account_is_matched_in_its_own_environment_with_any_state() {
+    let role = r#"resource "aws_iam_role" "deploy" { name = "shop-deploy" }"#;
+    let project = indoc! {r#"
+        data "aws_caller_identity" "own" {}
+        resource "aws_codebuild_project" "deploy" {
+          service_role = "arn:aws:iam::${data.aws_caller_identity.own.account_id}:role/shop-deploy"
+        }
+    "#};
+    let recorded = (
+        "aws_iam_role.deploy",
+        attributes("iam:", "role/", "shop-deploy"),
+    );
+    let repository = with_unknown_accounts(&[
+        ("dev/base", role),
+        ("dev/app", project),
+        ("prod/base", role),
+        ("prod/app", project),
+    ]);
+    repository.write("dev/base/main.tf", "");
+    repository.import_state("prod/base", std::slice::from_ref(&recorded));
+    assert_contains_but_not(&list_failures(&repository), "dev/app", "prod");
+    let states = [("dev/base", recorded)];
+    assert_breaks_with_any_state(&repository, "dev/app", &states);
+    assert_contains_but_not(&list_failures(&repository), "dev/app", "prod");
+    repository.delete_directory("dev/base");
+    assert_contains_but_not(&list_failures(&repository), "dev/app", "prod");
+}
+
+#[test]
+fn deleting_a_stack_whose_backend_is_left_to_init_breaks_the_reader_of_its_output() {
+    let reader = indoc! {r#"
+        data "terraform_remote_state" "network" {
+          backend = "gcs"
+          config  = { bucket = "states", prefix = "live/network" }
+        }
+        output "id" { value = data.terraform_remote_state.network.outputs.id }
+    "#};
+    let repository =
+        Repository::new(&[("network", r#"output "id" { value = 1 }"#), ("app", reader)]);
+    repository.write("network/setup.tf", "terraform {\n  backend \"gcs\" {}\n}\n");
+    repository.commit();
+    repository.delete_directory("network");
+    assert_eq!(repository.new_findings(), ["warning missing-stack app"]);
+}
+
+#[test]
 fn state_keeps_the_warning_about_a_renamed_module_that_is_not_downloaded() {
     let call = indoc! {r#"
         module "m" {
@@ -318,6 +364,14 @@ fn data_source_returns_the_providers_subscription_unless_it_selects_another() {
             }}
         "#};
         let repository = Repository::new(&[("base", &vault), ("app", &assignment)]);
+        repository.edit("base/main.tf", "shop-vault", "store-vault");
+        let failures = list_failures(&repository);
+        assert_eq!(failures.contains("app"), fails, "{source} {arguments}");
+        // The result is the same if neither stack names its subscription.
+        let repository = Repository::new(&[
+            ("base", &vault.replace(provider, "")),
+            ("app", &assignment.replace(provider, "")),
+        ]);
         repository.edit("base/main.tf", "shop-vault", "store-vault");
         let failures = list_failures(&repository);
         assert_eq!(failures.contains("app"), fails, "{source} {arguments}");

@@ -95,7 +95,10 @@ impl<'a> UncertainLink<'a> {
         let has_copy = || {
             let name =
                 resource.map_or_else(TextPattern::unknown, |it| old.force().find_object_name(it));
-            let may_declare = |it: &LazyStack| may_declare_name(it, self.resource_type, &name);
+            let may_declare = |it: &LazyStack| {
+                // An ID with a guessed account can't be compared with another stack's state.
+                may_declare_name(it, self.resource_type, &name, !self.mention.is_id())
+            };
             has_hidden_copy(
                 &self.snapshot.stacks,
                 self.consumer,

@@ -45,12 +45,12 @@ pub(super) fn add_users_of_keys(
             continue;
         }
         for row in rows_with_key(claims, owned.key).filter(|row| row.stack != stacks.new.id) {
+            // The same dependency has often been found by name already.
             if let Some(need) = find_use(row, needing_role).filter(|it| it.stays())
-                    && may_share_objects(claims, stacks.new.id, row.stack)
-                    && let address = stacks.old.force().address(owned.row)
-                    && is_lost(older, stacks, address)
- // The same dependency has often been found by name already.
- && !found.list_gone(stacks.new.id).any(|it| it == (&address.into(), row.stack))
+                && may_share_objects(claims, stacks.new.id, row.stack)
+                && let address = stacks.old.force().address(owned.row)
+                && is_lost(older, stacks, address)
+                && !(found.list_gone(stacks.new.id)).any(|it| it == (&address.into(), row.stack))
             {
                 let uncertainty = claims
                     .facts(row.stack)

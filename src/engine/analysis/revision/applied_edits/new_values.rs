@@ -15,7 +15,7 @@ use gantrycd_plan::assumed::ChangedValues;
 use gantrycd_plan::{GivenValues, LazyStack, Stack, replan};
 
 use crate::harm::changed_values::holds_data_or_has_consumers;
-use crate::revision::affected::{Affected, FormerAddress, ObjectChange, to_affected_consumer};
+use crate::revision::affected::{Affected, FormerAddress, ObjectChange, for_row};
 use crate::snapshot::Snapshot;
 
 /// Adds the objects that downstream stacks lose because of an output whose new value is already
@@ -59,11 +59,7 @@ pub(super) fn add_applied_outputs(
                     && removes(reader.force())
                     && holds_data_or_has_consumers(reviewed, row)
                 {
-                    let consumer = to_affected_consumer(
-                        reader.id,
-                        reviewed.address(row).to_string(),
-                        reviewed.target_location(row),
-                    );
+                    let consumer = for_row(reviewed, row);
                     let address = FormerAddress::Output(name.clone());
                     found.add(stacks.new.id, ObjectChange::NewValue, address, consumer);
                 }

@@ -53,17 +53,10 @@ pub(super) fn add_doubtful_uses(
         {
             if !keeps_id && reader.stack != edited {
                 let block = reviewed.address(reader).to_string();
-                let consumer = to_affected_consumer(
-                    reader.stack,
-                    block,
-                    reviewed.target_location(reader.stack),
-                );
-                found.add(
-                    edited,
-                    Leaving,
-                    &planned.address,
-                    weaken(consumer, WeakUse::OnlyInState),
-                );
+                let location = reviewed.target_location(reader.stack);
+                let consumer = to_affected_consumer(reader.stack, block, location);
+                let consumer = weaken(consumer, WeakUse::OnlyInState);
+                found.add(edited, Leaving, &planned.address, consumer);
             }
         }
     }
@@ -170,12 +163,8 @@ fn add_possible_duplicates(
                 let header = other.resource(copy.block).base().header_location();
                 let location = Some(older.current.written_location(header));
                 let consumer = to_affected_consumer(other.id, copy.address.to_string(), location);
-                found.add(
-                    owner,
-                    Leaving,
-                    &name.address,
-                    weaken(consumer, WeakUse::PossibleDuplicate),
-                );
+                let consumer = weaken(consumer, WeakUse::PossibleDuplicate);
+                found.add(owner, Leaving, &name.address, consumer);
             }
         }
     }

@@ -214,8 +214,7 @@ fn destroying_a_topic_is_an_error_unless_a_new_resource_may_take_its_name() {
     let by_variable = new("name = '${var.env}-pages'");
     // Returns `by_variable` with `value` as the default of `var.env`.
     let default = |value: &str| by_variable.replace("{}", &format!("{{ default = '{value}' }}"));
-    let unknown =
-        Warning("stack `a` may create an object in its place: the value of `var.env`");
+    let unknown = Warning("stack `a` may create an object in its place: the value of `var.env`");
     // There is no finding if `a` certainly creates a topic with the same name, a warning if it may,
     // and an error if it can't.
     for (a, expected) in [
