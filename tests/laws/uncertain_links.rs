@@ -95,23 +95,26 @@ pub fn with_unknown_names(mut edit: Edit) -> Option<Edit> {
 }
 
 /// Gives each root module a backend file per environment, with a naming scheme that only `init`
-/// recognizes. Hard-coded accounts are removed, since the environments would collide in them.
+/// recognizes. There is only one environment if two would collide, for example in one project.
 pub fn add_environments(mut edit: Edit) -> Option<Edit> {
     let roots = list_root_modules(&edit);
-    let has_backend =
-        |path: &PathBuf| fs::read_to_string(path).is_ok_and(|it| it.contains("backend"));
-    let files = list_files(&edit.fixture.path(""));
-    if roots.is_empty() || files.iter().any(has_backend) || sets_account(&edit) {
+    let files = list_files(&edit.fixture.path("")).into_iter();
+    let code = String::from_iter(files.flat_map(fs::read_to_string));
+    if roots.is_empty() || code.contains("backend") {
         return None;
     }
-    edit.rewrite_code(|_, text| ACCOUNT.replace_all(text, "").into_owned());
+    let mut environments = vec!["prod"];
+    if code.contains(r#"provider "aws""#) && !code.contains("bucket") && !sets_account(&edit) {
+        edit.rewrite_code(|_, text| ACCOUNT.replace_all(text, "").into_owned());
+        environments.push("dev");
+    }
     for directory in &roots {
         let name = directory.file_name()?.display();
         append(
             &directory.join("backend.tf"),
             "terraform {\n  backend \"s3\" {}\n}\n",
         );
-        for environment in ["dev", "prod"] {
+        for environment in &environments {
             append(
                 &directory.join(format!("backends/{environment}.{name}.tfbackend")),
                 &formatdoc! {r#"

@@ -1,7 +1,7 @@
 //! Collects the consumers that a change affects in a way that no plan reveals, for example because
 //! state is missing or the change has already been applied.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use arcstr::ArcStr;
@@ -28,23 +28,14 @@ impl Affected {
         consumer: AffectedConsumer,
     ) {
         let objects = self.0.entry((owner, change)).or_default();
-        let consumers = objects.entry(address.into()).or_default();
-        if consumers.last() != Some(&consumer) {
-            consumers.push(consumer);
-        }
+        objects.entry(address.into()).or_default().push(consumer);
     }
 
-    /// Lists the stacks that need an object which is gone from stack `owner`, each with its address.
-    pub(super) fn list_gone(
-        &self,
-        owner: StackId,
-    ) -> impl Iterator<Item = (&FormerAddress, StackId)> {
-        let objects = self
-            .0
-            .get(&(owner, ObjectChange::Gone))
-            .into_iter()
-            .flatten();
-        objects.flat_map(|(address, all)| all.iter().map(move |it| (address, it.party.stack)))
+    /// Lists the stacks that need an object which is gone from stack `owner`.
+    pub(super) fn list_gone(&self, owner: StackId) -> BTreeSet<StackId> {
+        let objects = self.0.get(&(owner, ObjectChange::Gone)).into_iter();
+        let consumers = objects.flat_map(|it| it.values().flatten());
+        consumers.map(|it| it.party.stack).collect()
     }
 }
 

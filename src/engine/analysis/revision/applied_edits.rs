@@ -23,11 +23,11 @@ use gantrycd_base::versions::Versions;
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
-use gantrycd_plan::LazyStack;
 use gantrycd_plan::causes::{find_change_sources, find_root_cause, locate_replacing_argument};
+use gantrycd_plan::{Action, LazyStack, OverlapUse};
 
 use super::OlderSnapshot;
-use super::affected::Affected;
+use super::affected::{Affected, ObjectChange};
 use crate::snapshot::Snapshot;
 
 /// Adds the consumers that a stack's applied edit has broken, besides those of its ended names.
@@ -37,7 +37,11 @@ pub(super) fn add_applied_breaks(
     stacks: Versions<&LazyStack>,
     found: &mut Affected,
 ) {
-    ended_keys::add_users_of_keys(older, stacks, found);
+    let Versions { old, new } = stacks;
+    let is_ended = |it: &OverlapUse| {
+        it.action == Action::Create && is_lost(older, stacks, old.force().address(it.row))
+    };
+    ended_keys::add_users_of_keys(older, (old, new.id, ObjectChange::Gone), is_ended, found);
     other_managers::add_other_managers(older, stacks, found);
     new_values::add_applied_outputs(reviewed, stacks, found);
     if searches::has_applied_tags(stacks) {
@@ -45,6 +49,14 @@ pub(super) fn add_applied_breaks(
         searches::add_second_matches(older, stacks, found);
     }
     old_ids::add_readers_of_old_ids(older, stacks, found);
+}
+
+/// Adds the consumers of a deleted stack that don't refer to it by name. As after an apply, there
+/// is no plan to reveal them.
+pub(super) fn add_abandoned_users(older: &OlderSnapshot, old: &LazyStack, found: &mut Affected) {
+    let owner = (old, old.id, ObjectChange::StackDeleted);
+    ended_keys::add_users_of_keys(older, owner, OverlapUse::stays, found);
+    searches::add_abandoned_searches(&older.current, old, found);
 }
 
 /// Whether the edit removes a resource's object, or makes it give up a name or an overlap key (such

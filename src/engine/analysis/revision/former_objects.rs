@@ -12,6 +12,8 @@ mod doubtful_uses;
 mod ended_objects;
 mod remaining_users;
 
+use std::collections::BTreeSet;
+
 use gantrycd_base::versions::Versions;
 use gantrycd_claims::AffectedConsumer;
 use gantrycd_inputs::project::StackId;
@@ -19,7 +21,7 @@ use gantrycd_language::eval::Location;
 
 use super::OlderSnapshot;
 use super::affected::{Affected, FormerAddress, ObjectChange};
-use super::applied_edits::{add_applied_breaks, locate_causes};
+use super::applied_edits::{add_abandoned_users, add_applied_breaks, locate_causes};
 use super::former_outputs::add_former_outputs;
 use crate::snapshot::Snapshot;
 
@@ -50,9 +52,16 @@ pub(super) fn find_former_objects(older: &OlderSnapshot, reviewed: &Snapshot) ->
         }
         doubtful_uses::add_doubtful_uses(older, reviewed, owner, &mut found);
     }
+    let deleted = older.revision.deleted.values();
+    for old in deleted.filter(|it| it.completeness.is_deployed()) {
+        add_abandoned_users(older, old, &mut found);
+    }
     let mut objects = Vec::new();
     for ((owner, change_kind), by_address) in found.0 {
-        for (address, consumers) in by_address {
+        for (address, mut consumers) in by_address {
+            // A block may be found in several ways, such as by name and by ID.
+            let mut seen = BTreeSet::new();
+            consumers.retain(|it| seen.insert((it.party.stack, it.part.clone(), it.is_harmed())));
             let causes = match (change_kind, &address) {
                 (ObjectChange::Gone, FormerAddress::Block(it)) => locate_causes(older, owner, it),
                 _ => Vec::new(),

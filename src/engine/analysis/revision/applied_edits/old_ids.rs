@@ -38,7 +38,7 @@ pub(super) fn add_readers_of_old_ids(
 ) {
     let claims = &older.current.claims;
     let ids = &claims.facts(stacks.new.id).ids;
-    let named: BTreeSet<_> = found.list_gone(stacks.new.id).map(|(_, it)| it).collect();
+    let named = found.list_gone(stacks.new.id);
     // The new objects are those that applying the base revision would remove.
     for lost in &older.snapshot.claims.facts(stacks.old.id).ids.lost {
         if ids.lost_by_row(lost.row).is_some() {

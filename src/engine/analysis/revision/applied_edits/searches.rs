@@ -22,7 +22,8 @@ use gantrycd_plan::{LazyStack, PlaceMatch};
 
 use super::is_lost;
 use crate::revision::OlderSnapshot;
-use crate::revision::affected::{Affected, ObjectChange, to_affected_consumer};
+use crate::revision::affected::ObjectChange::{Gone, SecondMatch, StackDeleted};
+use crate::revision::affected::{Affected, to_affected_consumer};
 use crate::revision::searches::{list_candidates, list_changed_objects, list_searches};
 use crate::scopes::may_share_scope;
 use crate::snapshot::Snapshot;
@@ -66,24 +67,29 @@ pub(super) fn add_searches(
             .map(|record| &record.row)
             .filter(|it| it.address.resource_type == object.address.resource_type)
             .collect();
+        let is_same = |it: &WrittenObject| it.address == object.address;
         for (reader, search) in list_searches_for(&older.current, stacks.new.id, object) {
             if !rows
                 .iter()
                 .any(|it| search.may_match(&ObjectProperties::recorded(it)))
                 && list_reachable(&older.current, reader, search).is_empty()
-                && (stacks
-                    .new
-                    .written_objects()
-                    .iter()
-                    .any(|it| it.address == object.address)
+                && (stacks.new.written_objects().iter().any(is_same)
                     || is_lost(older, stacks, &object.address))
             {
-                found.add(
-                    stacks.new.id,
-                    ObjectChange::Gone,
-                    &object.address,
-                    to_reader(reader, search),
-                );
+                let reader = to_reader(reader, search);
+                found.add(stacks.new.id, Gone, &object.address, reader);
+            }
+        }
+    }
+}
+
+/// Adds the lookups that only match objects of the deleted stack `old`.
+pub(super) fn add_abandoned_searches(current: &Snapshot, old: &LazyStack, found: &mut Affected) {
+    for object in old.written_objects() {
+        for (reader, search) in list_searches_for(current, old.id, object) {
+            if list_reachable(current, reader, search).is_empty() {
+                let reader = to_reader(reader, search);
+                found.add(old.id, StackDeleted, &object.address, reader);
             }
         }
     }
@@ -117,12 +123,8 @@ pub(super) fn add_second_matches(
                     .count()
                     > 1
             {
-                found.add(
-                    stacks.new.id,
-                    ObjectChange::SecondMatch,
-                    &object.address,
-                    to_reader(reader, search),
-                );
+                let reader = to_reader(reader, search);
+                found.add(stacks.new.id, SecondMatch, &object.address, reader);
             }
         }
     }

@@ -4,8 +4,6 @@
 //! For example, a resource whose state has the ID of a deleted stack's topic is only affected if
 //! its configuration still has that ID too.
 
-use std::collections::BTreeSet;
-
 use gantrycd_claims::{
     AffectedConsumer, Confidence, HarmUncertainty, ObjectKey, RowOrStack, RowRef, User, WeakUse,
 };
@@ -101,12 +99,9 @@ pub(super) fn list_remaining_users(
         );
     }
     found.append(&mut contents);
-    let mut seen = BTreeSet::new();
     // The change may have deleted the consumer too, leaving only its cached state.
     found.retain(|it| {
-        it.party.stack != object.owner
-            && current.stacks.lazy(it.party.stack).tree.is_some()
-            && seen.insert((it.party.stack, it.part.clone(), it.is_harmed()))
+        it.party.stack != object.owner && current.stacks.lazy(it.party.stack).tree.is_some()
     });
     found
 }
