@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 use gantrycd_base::versions::Versions;
 use gantrycd_claims::NameOwner;
 use gantrycd_identity::{Address, Mode, ModulePath};
-use gantrycd_inputs::config::{Module, MoveEndpoint, MovedBlock};
+use gantrycd_inputs::config::{MissingFiles, Module, MoveEndpoint, MovedBlock};
 use gantrycd_inputs::project::ModuleTree;
 use gantrycd_plan::LazyStack;
 use gantrycd_plan::uses::DeclaredName;
@@ -35,8 +35,11 @@ pub(super) fn find_plain_removal(
 ) -> Option<ObjectChange> {
     let (old, new) = (stacks.old.tree.as_ref()?, stacks.new.tree.as_ref()?);
     let gaps = stacks.map(|it| it.unit.as_ref()?.gap);
-    let mut files = new.distinct_modules().flat_map(|it| &it.files);
-    if gaps.old != gaps.new || !files.all(|it| it.is_complete()) {
+    let is_read = |module: &Module| {
+        module.missing_files != Some(MissingFiles::Unreadable)
+            && module.files.iter().all(|it| it.is_complete())
+    };
+    if gaps.old != gaps.new || !new.distinct_modules().all(|it| is_read(it)) {
         return None;
     }
     let resource = Address::parse(block);
