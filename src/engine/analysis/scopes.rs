@@ -219,12 +219,13 @@ impl ScopeGroups {
         declarations: &[&ProviderUse],
         has_hidden_copy: impl Fn(&Owners) -> bool,
     ) {
-        let candidates = declarations
-            .iter()
-            .map(|it| match it.may_share_scope(consumer) {
-                true => (it.stack, Access::SameCredentials),
-                false => (it.stack, Access::OtherCredentials),
-            });
+        let candidates = declarations.iter().map(|it| {
+            if it.may_share_scope(consumer) {
+                (it.stack, Access::SameCredentials)
+            } else {
+                (it.stack, Access::OtherCredentials)
+            }
+        });
         let mut alike = declarations
             .iter()
             .filter(|it| it.may_share_scope(consumer));

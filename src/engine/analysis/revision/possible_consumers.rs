@@ -178,7 +178,7 @@ fn list_names<'a>(
     for (at, row) in rows.filter(|(_, row)| is_wanted(&row.address)) {
         let scope = ProviderRules::behavior_for(&row.provider).recorded_scope(row);
         for owner in NameOwner::recorded(facts, at.into()) {
-            add(&row.address, owner, scope.as_deref());
+            add(&row.address, owner, scope);
         }
     }
     names
