@@ -7,6 +7,7 @@
 
 use indoc::{formatdoc, indoc};
 
+use super::sole_owner::{VPC_CALL, VPC_LOOKUP};
 use super::*;
 
 const ROLE: &str = indoc! {r#"
@@ -18,15 +19,6 @@ const ROLE_LOOKUP: &str = indoc! {r#"
     variable "env" {}
     data "aws_iam_role" "deploy" { name = "deploy-${var.env}" }
 "#};
-
-const VPC_CALL: &str = indoc! {r#"
-    module "vpc" {
-      source = "terraform-aws-modules/vpc/aws"
-      name   = "shop-net"
-    }
-"#};
-
-const VPC_LOOKUP: &str = r#"data "aws_vpc" "main" { tags = { Name = "shop-net" } }"#;
 
 /// Commits stacks that use the AWS profile `ci`, so that their accounts are unknown.
 fn with_unknown_accounts(stacks: &[(&str, &str)]) -> Repository {

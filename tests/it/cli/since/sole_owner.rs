@@ -26,14 +26,14 @@ const QUEUE_LOOKUP: &str = indoc! {r#"
 "#};
 
 /// Calls a registry module that isn't installed, so only its `name` hints at what it creates.
-const VPC_CALL: &str = indoc! {r#"
+pub(super) const VPC_CALL: &str = indoc! {r#"
     module "vpc" {
       source = "terraform-aws-modules/vpc/aws"
       name   = "shop-net"
     }
 "#};
 
-const VPC_LOOKUP: &str = r#"data "aws_vpc" "main" { tags = { Name = "shop-net" } }"#;
+pub(super) const VPC_LOOKUP: &str = r#"data "aws_vpc" "main" { tags = { Name = "shop-net" } }"#;
 
 const OUTPUT: &str = r#"output "vpc_id" { value = "vpc" }"#;
 
