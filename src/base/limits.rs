@@ -71,8 +71,6 @@ pub enum Limit {
     WorkflowText,
     /// The size in bytes of a script or local action that a workflow runs.
     ScriptSize,
-    /// How deeply a workflow's scripts and local actions call each other.
-    ScriptDepth,
     /// The number of directory entries visited while searching for the state files of one
     /// `external` block.
     ExternalFiles,
@@ -108,7 +106,7 @@ impl Limit {
             Nesting, DecodedJsonNesting, EvaluationDepth, FileSize, ListedFiles, ValueSize,
             TextLength, ExpressionSteps, StackSteps, ProducedText, KeptValues, Instances,
             ModuleDepth, ModuleCalls, TracedElements, MatrixRuns, WorkflowText, ScriptSize,
-            ScriptDepth, ExternalFiles, SourceSteps, PassingStacks, MoveOrigins, StackPairs,
+            ExternalFiles, SourceSteps, PassingStacks, MoveOrigins, StackPairs,
             ResourcePairs, InstanceGuesses, ReaderGuesses,
         ]
     };
@@ -138,7 +136,6 @@ impl Limit {
                 (MIB, "that expressions insert into a workflow text")
             }
             Self::ScriptSize         => (MIB,        "in a script of a workflow"),
-            Self::ScriptDepth        => (16,         "levels of scripts and local actions"),
             Self::ExternalFiles      => {
                 (200_000, "files and directories below an `external` path")
             }

@@ -53,30 +53,11 @@ pub(crate) struct WorkflowInputs {
     /// The variables set through `-var`. These take precedence over all `.tfvars` files, and their
     /// values are unknown.
     pub overridden: BTreeSet<Box<str>>,
-    unknown_sources: BTreeSet<UnknownSource>,
-    may_get_unknown_variable: bool,
-    may_get_unknown_file: bool,
-}
-
-impl WorkflowInputs {
+    /// The unknown sources of the steps that may apply the stack.
+    pub unknown_sources: BTreeSet<UnknownSource>,
     /// Whether a Terraform command that we couldn't trace, such as one run by an action, may set
     /// arbitrary variables. The command may also be meant for another stack.
-    pub(crate) fn may_have_untraced_inputs(&self, has_var_files: bool) -> bool {
-        self.may_get_unknown_variable || self.may_get_unknown_file && !has_var_files
-    }
-
-    /// Whether a workflow sets environment variables with unknown names, which could override any
-    /// variable's default.
-    pub(crate) fn may_override_defaults(&self) -> bool {
-        self.unknown_sources.contains(&UnknownSource::Environment)
-    }
-
-    /// Whether a workflow may override any variable, even one set in a `.tfvars` file. If the stack
-    /// configures `var_files`, an unknown `-var-file` is assumed to be one of those.
-    pub(crate) fn may_override_files(&self, has_var_files: bool) -> bool {
-        self.unknown_sources.contains(&UnknownSource::Options)
-            || self.unknown_sources.contains(&UnknownSource::VariableFile) && !has_var_files
-    }
+    pub may_have_untraced_inputs: bool,
 }
 
 impl StackApply {
@@ -100,30 +81,31 @@ impl StackApply {
 
 impl GithubRepository {
     /// Combines the inputs from all steps that may apply `stack`. `find_file` looks up a `.tfvars`
-    /// file by its absolute path.
+    /// file by its absolute path. If the stack `has_var_files`, only visible overrides are included.
     pub(crate) fn inputs<'f>(
         &self,
         stack: &AppliedStack,
+        has_var_files: bool,
         find_file: impl Fn(&Path) -> Option<&'f Arc<ConfigFile>>,
     ) -> WorkflowInputs {
         let mut inputs = WorkflowInputs::default();
+        let is_relevant = |source: &UnknownSource| source.is_visible() || !has_var_files;
         let steps = self.possible_steps(stack);
-        if steps
-            .iter()
-            .all(|(_, step)| step.may_be_skipped || step.applies_to(stack).is_none())
-        {
-            // No step is certain to apply the stack, so a script or action may do it, with any
+        let has_certain_step = (steps.iter())
+            .any(|(_, step)| !step.may_be_skipped && step.applies_to(stack).is_some());
+        let has_unknown_options =
+            (steps.iter()).any(|(_, step)| step.unknown_sources.contains(&UnknownSource::Options));
+        if !has_certain_step || has_unknown_options {
+            // A script or action may apply the stack, save its plan or choose its options, with any
             // input that its job mentions.
             for mentioned in self.mentioned(stack.directory) {
-                let names = mentioned.environment.iter();
-                inputs
-                    .entries
-                    .extend(names.map(|name| (name.clone(), None)));
+                let names = mentioned.exported_variables();
+                inputs.entries.extend(names.map(|name| (name.into(), None)));
                 inputs
                     .overridden
                     .extend(mentioned.variables.iter().cloned());
-                inputs.may_get_unknown_variable |= mentioned.has_unknown_variable;
-                inputs.may_get_unknown_file |= mentioned.has_unknown_file;
+                inputs.may_have_untraced_inputs |= (mentioned.unknown_sources.iter())
+                    .any(|it| it.overrides_files() && is_relevant(it));
             }
         }
         let mut is_certain = true;
@@ -138,7 +120,7 @@ impl GithubRepository {
             for path in &step.variable_files {
                 let file = find_file(&self.root.join(path));
                 if !file.is_some_and(|file| file.is_complete()) {
-                    inputs.unknown_sources.insert(UnknownSource::VariableFile);
+                    inputs.unknown_sources.insert(UnknownSource::Options);
                 }
                 let body = file.map(|file| file.top_level()).unwrap_or_default();
                 inputs.set_by_files.extend(
@@ -148,9 +130,7 @@ impl GithubRepository {
                 );
             }
         }
-        is_certain &= !inputs
-            .unknown_sources
-            .contains(&UnknownSource::VariableFile);
+        inputs.unknown_sources.retain(is_relevant);
         for name in steps.iter().flat_map(|(_, step)| step.inputs.keys()) {
             inputs.entries.entry(name.clone()).or_insert_with(|| {
                 let mut values = steps.iter().map(|(workflow, step)| {

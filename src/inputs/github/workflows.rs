@@ -2,9 +2,9 @@
 //! their input variables. A value such as `TF_VAR_env: prod` can determine a resource's name, so
 //! the next apply can't be predicted from the `.tf` files alone.
 //!
-//! Values are only taken from what the workflow file states literally. The repository's own scripts
-//! and actions are scanned too, but can only mark values as unknown. Third-party actions and called
-//! workflows aren't read.
+//! Values are only taken from what the workflow file states literally. Any other input that the
+//! workflow or one of its scripts mentions is unknown. Third-party actions and called workflows
+//! aren't read.
 
 mod backend_options;
 mod directory;
@@ -12,11 +12,10 @@ mod environment_variables;
 mod job;
 mod matrix;
 mod mentions;
-mod reach;
 mod references;
-mod script_calls;
 mod scripts;
 pub(crate) mod shell;
+mod step_effects;
 pub(crate) mod terraform_call;
 mod text;
 
@@ -24,7 +23,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use gantrycd_base::limits::Limit;
 use gantrycd_base::text::without_hash_comments;
 
 use crate::config::ConfigFile;
@@ -40,7 +38,7 @@ pub use terraform_call::option_values;
 pub use text::TextPart;
 pub(crate) use text::WorkflowText;
 
-use scripts::{ScriptFiles, ScriptReader};
+use scripts::ScriptFiles;
 
 /// The information extracted from one workflow file.
 pub struct Workflow {
@@ -51,9 +49,6 @@ pub struct Workflow {
     pub applies: Vec<StackApply>,
     pub(crate) mentioned: MentionsByDirectory,
     pub jobs: Vec<JobReferences>,
-    /// The limits that were exceeded while reading the workflow, leaving some of its values
-    /// unknown.
-    pub exceeded_limits: BTreeSet<Limit>,
     scripts: ScriptFiles,
 }
 
@@ -93,14 +88,28 @@ pub struct StackApply {
 /// A source of values that can't be read, and therefore may set any input variable.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum UnknownSource {
-    /// Environment variables with unknown names. They can override defaults, but not `.tfvars`
-    /// files.
+    /// Code that may set environment variables, such as `make` or `source .env`.
     Environment,
-    /// A `-var-file` whose path or content is unknown.
-    VariableFile,
-    /// Unknown command-line options, or a generated file that Terraform loads automatically, such
-    /// as `*.auto.tfvars`.
+    /// A `TF_VAR_NAME` whose name is computed.
+    ComputedName,
+    /// Options that we can't see, as in `apply $OPTIONS`, in a plan that was saved elsewhere, or in
+    /// a `-var-file` whose path or content is unknown.
     Options,
+    /// A `-var` whose name is computed, or a generated file that Terraform loads automatically.
+    ComputedValues,
+}
+
+impl UnknownSource {
+    /// Whether the workflow shows that the source sets input variables. The other sources only
+    /// might, so they are ignored once `var_files` says what the stack is applied with.
+    pub(crate) fn is_visible(self) -> bool {
+        matches!(self, Self::ComputedName | Self::ComputedValues)
+    }
+
+    /// Whether the source takes precedence over `.tfvars` files, and not just over defaults.
+    pub(crate) fn overrides_files(self) -> bool {
+        matches!(self, Self::Options | Self::ComputedValues)
+    }
 }
 
 /// The Terraform workspace that a workflow selects.
@@ -157,9 +166,8 @@ impl Workflow {
         let triggers = root.get("on").map(|triggers| source.slice(triggers.span));
         let is_reusable =
             triggers.is_some_and(|it| without_hash_comments(it).contains("workflow_call"));
-        let mut scripts = ScriptReader::new(repository);
-        let (mut applies, reached) = job::find_applies(root, source, &mut scripts);
-        let mentioned = mentions::find_by_directory(root, source, reached, &scripts.files);
+        let mut scripts = ScriptFiles::default();
+        let (mut applies, mentioned) = job::find_applies(root, source, repository, &mut scripts);
         for apply in &mut applies {
             // Whatever follows a syntax error may contain another `env` entry or another job.
             apply.may_have_other_inputs |= is_reusable || !file.is_complete();
@@ -170,8 +178,7 @@ impl Workflow {
             applies,
             mentioned,
             jobs: references::find_references(root, source),
-            exceeded_limits: scripts.exceeded_limits,
-            scripts: scripts.files,
+            scripts,
         }
     }
 

@@ -6,25 +6,23 @@
 //! at plan time, so `apply tfplan` takes its inputs from the matching `plan -out=tfplan`, which may
 //! be in another job.
 
-use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
-use gantrycd_base::limits::Limit;
-use gantrycd_base::text::{Source, without_hash_comments};
+use gantrycd_base::text::Source;
 use gantrycd_language::syntax::Expression;
 use regex::Regex;
 
 use super::backend_options::{BackendOptions, read_init_options};
 use super::directory::{CommandDirectory, StepCheckout, join};
-use super::environment_variables::{EarlierSteps, EnvironmentVariables};
+use super::environment_variables::EnvironmentVariables;
 use super::matrix::{MatrixRun, matrix_runs};
-use super::scripts::{ScriptEffects, ScriptReader, find_generated_files};
+use super::mentions::{MentionedInputs, MentionsByDirectory};
+use super::scripts::ScriptFiles;
 use super::shell::UNKNOWN;
-use super::terraform_call::{
-    InputOptions, OPTION_VARIABLES, TerraformCall, TerraformCommand, find_terraform_calls,
-};
+use super::step_effects::StepEffects;
+use super::terraform_call::{InputOptions, TerraformCall, TerraformCommand, find_terraform_calls};
 use super::text::{TextPart, WorkflowText, evaluate};
 use super::{JobEnvironment, SelectedWorkspace, StackApply, UnknownSource};
 
@@ -33,7 +31,8 @@ use super::{JobEnvironment, SelectedWorkspace, StackApply, UnknownSource};
 static EXCLUDING_CONDITION: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"(?i)(^|\{\{|&&)\s*false\b|\b(matrix|vars|env)[.\[]").unwrap());
 
-static ENV_FILE: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"\bgithub\.env\b").unwrap());
+/// Environment variables that add options to `plan` or `apply`.
+const OPTION_VARIABLES: &[&str] = &["TF_CLI_ARGS", "TF_CLI_ARGS_plan", "TF_CLI_ARGS_apply"];
 
 /// A `plan` or `apply` command for one stack.
 struct StackCall {
@@ -53,36 +52,56 @@ struct JobCalls {
     backend_options: BTreeMap<PathBuf, BackendOptions>,
     /// The kinds of `.tfvars` files that the job or its scripts may have generated.
     generated_files: BTreeSet<UnknownSource>,
-    /// The directories in which the job may run Terraform, including through wrappers whose
-    /// commands we don't analyze.
+    /// The directories of all Terraform commands.
     reached: BTreeSet<CommandDirectory>,
 }
 
-/// Returns every step in the workflow that applies a stack and, for each job in order, the
-/// directories in which it may run Terraform.
+/// Returns every step in the workflow that applies a stack, and the inputs that its jobs mention,
+/// grouped by the directories in which those jobs may run Terraform.
 pub(super) fn find_applies(
     workflow: &Expression,
     source: &Source,
-    scripts: &mut ScriptReader,
-) -> (Vec<StackApply>, Vec<BTreeSet<CommandDirectory>>) {
+    root: &Path,
+    scripts: &mut ScriptFiles,
+) -> (Vec<StackApply>, MentionsByDirectory) {
+    let shared = MentionedInputs::find_in_workflow(workflow, source);
+    let mut mentioned = MentionsByDirectory::new();
     let mut runs = Vec::new();
-    let mut reached_by_job = Vec::new();
     for job in list_jobs(workflow) {
-        // We don't read called workflows, so they may run Terraform anywhere.
-        let mut reached: BTreeSet<_> = job
-            .get("uses")
-            .map(|_| CommandDirectory::anywhere())
-            .into_iter()
-            .collect();
+        let steps = JobRun::new(workflow, job, source, &MatrixRun::default())
+            .list_step_effects(root, scripts);
+        let mut reached = BTreeSet::new();
         for matrix in matrix_runs(job, source) {
-            let mut run = JobRun::new(workflow, job, source, &matrix).follow_steps(scripts);
+            let mut run = JobRun::new(workflow, job, source, &matrix).follow_steps(&steps);
             reached.append(&mut run.reached);
             runs.push(run);
         }
-        reached_by_job.push(reached);
+        let mut own = MentionedInputs::find_in_job(job, list_steps(job), source);
+        steps.iter().for_each(|step| own.merge(&step.mentioned));
+        // We don't read called workflows. And if a job names inputs but runs no command that we
+        // recognize, they must be meant for an unknown wrapper.
+        if job.get("uses").is_some()
+            || steps.iter().any(|step| step.may_wrap_terraform)
+            || reached.is_empty() && own.names_input()
+        {
+            reached = [CommandDirectory::anywhere()].into();
+        }
+        own.merge(&shared);
+        for directory in reached {
+            mentioned.entry(directory).or_default().merge(&own);
+        }
     }
+    if mentioned.is_empty() {
+        mentioned.insert(CommandDirectory::anywhere(), shared);
+    }
+    (match_plans(&runs), mentioned)
+}
+
+/// Lists the applies in `runs`. An apply of a saved plan takes the inputs of each step that may
+/// have created that plan.
+fn match_plans(runs: &[JobCalls]) -> Vec<StackApply> {
     let mut applies = Vec::new();
-    for run in &runs {
+    for run in runs {
         for apply in &run.applies {
             let plans_in = |run: &JobCalls| {
                 let plans = run.plans.iter().filter(|plan| is_plan_of(plan, apply));
@@ -112,7 +131,7 @@ pub(super) fn find_applies(
             applies.extend(steps);
         }
     }
-    (applies, reached_by_job)
+    applies
 }
 
 pub(super) fn list_jobs(workflow: &Expression) -> impl Iterator<Item = &Expression> {
@@ -155,7 +174,6 @@ struct JobRun<'a> {
     workflow: &'a Expression,
     job: &'a Expression,
     environment: JobEnvironment,
-    has_long_text: Cell<bool>,
 }
 
 impl<'a> JobRun<'a> {
@@ -171,10 +189,13 @@ impl<'a> JobRun<'a> {
             workflow,
             job,
             environment: JobEnvironment::None,
-            has_long_text: Cell::new(false),
         };
         if let Some(name) = environment_name(job) {
-            let name = evaluate(name, source, &run.variables(None, &EarlierSteps::default()));
+            let name = evaluate(
+                name,
+                source,
+                &run.variables(None, &MentionedInputs::default()),
+            );
             run.environment = match name.as_literal() {
                 Some(name) if name.is_empty() => JobEnvironment::None,
                 Some(name) => JobEnvironment::Named(name),
@@ -187,7 +208,7 @@ impl<'a> JobRun<'a> {
     fn variables<'b>(
         &'b self,
         step: Option<&'b Expression>,
-        earlier_steps: &'b EarlierSteps,
+        earlier_steps: &'b MentionedInputs,
     ) -> EnvironmentVariables<'b> {
         EnvironmentVariables {
             source: self.source,
@@ -196,36 +217,36 @@ impl<'a> JobRun<'a> {
             step: step.and_then(|it| it.get("env")),
             job: self.job.get("env"),
             workflow: self.workflow.get("env"),
-            has_long_text: &self.has_long_text,
         }
     }
 
-    fn follow_steps(&self, scripts: &mut ScriptReader) -> JobCalls {
-        let mut calls = JobCalls {
-            generated_files: find_generated_files(self.source.slice(self.job.span)),
-            ..JobCalls::default()
-        };
-        let mut earlier = ScriptEffects::default();
+    fn list_step_effects(&self, root: &Path, scripts: &mut ScriptFiles) -> Vec<StepEffects> {
+        let nothing = MentionedInputs::default();
+        let effects = list_steps(self.job).iter().map(|step| {
+            let start = self.working_directory(step, &self.variables(Some(step), &nothing));
+            let directory = root.join(start.unwrap_or_default().path);
+            StepEffects::find(step, self.source, root, &directory, scripts)
+        });
+        effects.collect()
+    }
+
+    /// Finds the job's Terraform commands. `effects` has an entry for each step.
+    fn follow_steps(&self, effects: &[StepEffects]) -> JobCalls {
+        let mut calls = JobCalls::default();
+        let mut earlier = MentionedInputs::default();
         let mut checkouts = Vec::new();
-        for step in list_steps(self.job) {
+        for (step, effects) in list_steps(self.job).iter().zip(effects) {
             checkouts.extend(
                 step.get("with")
                     .and_then(|inputs| self.checkout(step, inputs)),
             );
-            earlier.merge(&scripts.follow_action(step, self.source, &checkouts));
+            calls.generated_files.extend(&effects.generated_files);
             let Some(run) = step.get("run") else {
+                earlier.merge(&effects.mentioned);
                 continue;
             };
-            let variables = self.variables(Some(step), &earlier.variables);
+            let variables = self.variables(Some(step), &earlier);
             let script = to_script(&evaluate(run, self.source, &variables));
-            let directory = self.working_directory(step, &variables);
-            let mut effects = scripts.follow_script(&script, directory, &checkouts);
-            // `github.env` is the path of the `GITHUB_ENV` file, so a script that uses it may set
-            // any variable.
-            let code = without_hash_comments(self.source.slice(run.span));
-            effects.variables.may_set_any |= ENV_FILE.is_match(&code);
-            calls.generated_files.extend(&earlier.generated_files);
-            calls.generated_files.extend(&effects.generated_files);
             let mut init_options = None;
             for call in find_terraform_calls(&script) {
                 let options = matches!(call.command, TerraformCommand::Init(_)).then(|| {
@@ -245,14 +266,12 @@ impl<'a> JobRun<'a> {
                             .backend_options
                             .insert(directory.path.clone(), options.clone());
                     }
-                    self.add_call(&call, directory, step, &variables, &mut calls);
+                    calls.reached.insert(directory.clone());
+                    let own = &effects.mentioned;
+                    self.add_call(&call, directory, step, own, &variables, &mut calls);
                 }
             }
-            earlier.merge(&effects);
-        }
-        calls.reached = earlier.reached;
-        if self.has_long_text.get() {
-            scripts.exceeded_limits.insert(Limit::WorkflowText);
+            earlier.merge(&effects.mentioned);
         }
         calls
     }
@@ -265,12 +284,13 @@ impl<'a> JobRun<'a> {
     }
 
     /// Records a `plan` or `apply` command with its inputs, or a workspace selection that affects
-    /// later commands.
+    /// later commands. `own` is what the command's step mentions.
     fn add_call(
         &self,
         call: &TerraformCall,
         directory: CommandDirectory,
         step: &Expression,
+        own: &MentionedInputs,
         variables: &EnvironmentVariables,
         calls: &mut JobCalls,
     ) {
@@ -286,7 +306,7 @@ impl<'a> JobRun<'a> {
                 calls.workspaces.push((directory, workspace));
                 return;
             }
-            TerraformCommand::Init(_) => return,
+            TerraformCommand::Init(_) | TerraformCommand::Other => return,
             TerraformCommand::Plan(options, file) => (options, Some(file), &mut calls.plans),
             TerraformCommand::Apply(options, file) => (options, file, &mut calls.applies),
         };
@@ -295,6 +315,7 @@ impl<'a> JobRun<'a> {
             .iter()
             .rfind(|(other, _)| other.may_equal(&directory));
         let workspace = match (variables.get("TF_WORKSPACE"), selected) {
+            _ if own.environment.contains("TF_WORKSPACE") => SelectedWorkspace::Unknown,
             (Some(variable), _) => SelectedWorkspace::from_name(to_script(&variable.text)),
             (None, Some(_)) if directory.may_be_below => SelectedWorkspace::Unknown,
             (None, Some((_, workspace))) => workspace.clone(),
@@ -315,10 +336,10 @@ impl<'a> JobRun<'a> {
             inputs: BTreeMap::new(),
             overridden: BTreeSet::new(),
             variable_files: Vec::new(),
-            may_have_other_inputs: options.may_change_entries || options.may_export_any,
+            may_have_other_inputs: false,
             unknown_sources: calls.generated_files.clone(),
         };
-        add_inputs(&mut stack, options, variables);
+        add_inputs(&mut stack, options, own, variables);
         let plan_file = plan_file.map(|file| file.trim_start_matches("./").to_owned());
         stack_calls.push(StackCall { stack, plan_file });
     }
@@ -372,33 +393,51 @@ impl SelectedWorkspace {
 }
 
 /// Records the `TF_VAR_NAME` values in `stack`, along with the options and files that may override
-/// them.
-fn add_inputs(stack: &mut StackApply, options: InputOptions, variables: &EnvironmentVariables) {
-    if options.may_export_any || variables.earlier_steps.may_set_any {
-        stack.unknown_sources.insert(UnknownSource::Environment);
-    }
-    let mut has_unknown_options = options.may_set_any;
+/// them. `own` is what the step itself mentions.
+fn add_inputs(
+    stack: &mut StackApply,
+    mut options: InputOptions,
+    own: &MentionedInputs,
+    variables: &EnvironmentVariables,
+) {
+    // Whatever the step's own script exports replaces the values in `env`.
+    let computed = own.unknown_sources.get(&UnknownSource::ComputedName);
+    options.unknown_sources.extend(computed);
+    stack.may_have_other_inputs = options
+        .unknown_sources
+        .iter()
+        .any(|it| !it.overrides_files());
+    stack.unknown_sources.append(&mut options.unknown_sources);
+    let exported = variables.earlier_steps.unknown_sources.iter();
+    stack
+        .unknown_sources
+        .extend(exported.filter(|it| !it.overrides_files()));
+    stack.overridden = options.variables;
+    stack
+        .overridden
+        .extend(own.exported_variables().map(str::to_owned));
     for name in variables.names() {
-        if OPTION_VARIABLES.contains(&name) {
-            let options = variables
-                .get(name)
-                .and_then(|value| value.text.as_literal());
-            has_unknown_options |= options.is_none_or(|it| it.contains("-var"));
-        }
         if let (Some(input), Some(variable)) = (name.strip_prefix("TF_VAR_"), variables.get(name)) {
             stack.inputs.insert(input.into(), variable);
         }
     }
-    if has_unknown_options {
-        stack.unknown_sources.insert(UnknownSource::Options);
+    for name in OPTION_VARIABLES {
+        let text = variables
+            .get(name)
+            .map(|it| format!(" {}", to_script(&it.text)));
+        let text = text.unwrap_or_default();
+        if text.contains(UNKNOWN) || text.contains("-var") || own.environment.contains(*name) {
+            stack.unknown_sources.insert(UnknownSource::Options);
+        }
+        let named = MentionedInputs::find_in_text(&text).variables;
+        stack.overridden.extend(named.into_iter().map(String::from));
     }
-    stack.overridden = options.variables;
     for file in options.variable_files {
         match join(&stack.directory, &file) {
             Some(path) if !stack.may_be_below => stack.variable_files.push(path),
             // A stack already allows for any variable file below its own directory being passed.
             Some(_) if !file.contains("..") => {}
-            _ => _ = stack.unknown_sources.insert(UnknownSource::VariableFile),
+            _ => _ = stack.unknown_sources.insert(UnknownSource::Options),
         }
     }
 }

@@ -1,9 +1,8 @@
 //! Searches the text of a workflow and its scripts for anything that looks like a Terraform input,
 //! such as `TF_VAR_env`, `-var` or `-backend-config`.
 //!
-//! This is the fallback for workflows that run Terraform through a wrapper, script or action that
-//! we can't analyze. An input mentioned in a job may be passed to any stack that the job can reach,
-//! so its value is treated as unknown instead of assuming the default.
+//! This covers everything that we don't evaluate: scripts, actions, wrappers and `$GITHUB_ENV`. An
+//! input that is only mentioned has an unknown value, so its default isn't assumed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -12,14 +11,23 @@ use gantrycd_base::text::{Source, without_hash_comments};
 use gantrycd_language::syntax::Expression;
 use regex::Regex;
 
+use super::UnknownSource;
 use super::directory::CommandDirectory;
-use super::job::{list_jobs, list_steps};
-use super::scripts::ScriptFiles;
 
 static YAML_ANCHOR: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"[:-]\s+&\w").unwrap());
 
-static ENVIRONMENT_NAME: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"TF_VAR_([A-Za-z0-9_-]+)").unwrap());
+/// Matches the name of one of Terraform's environment variables, unless it is only being read, as
+/// in `$TF_DIR` or `env.TF_DIR`.
+static TERRAFORM_VARIABLE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(?:^|[^${.])\b(TF_[A-Za-z0-9_-]+)").unwrap());
+
+/// Matches the ways of passing environment variables to later steps.
+static EXPORT: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"GITHUB_ENV|github\.env\b|exportVariable").unwrap());
+
+/// Matches an `echo` or `printf` of `NAME=value`, the format of a line in `$GITHUB_ENV`.
+static ECHOED_ASSIGNMENT: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r#"\b(?:echo|printf)\s+["']?([A-Za-z_]\w*)="#).unwrap());
 
 /// Matches `-var`, `-var-file` or `-backend-config` up to the start of its value, which may be
 /// quoted, on the next line, or the next element of a list.
@@ -31,73 +39,50 @@ static OPTION: LazyLock<Regex> = LazyLock::new(|| {
 static ASSIGNMENT: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"([A-Za-z0-9_-]+)["'\\ ]*[=:]"#).unwrap());
 
-/// The Terraform inputs that appear in the text of workflows, including in commands that we don't
-/// analyze.
-#[derive(PartialEq, Default)]
+/// The Terraform inputs that appear in some text, such as a step or a script.
+#[derive(Clone, PartialEq, Default)]
 pub(crate) struct MentionedInputs {
-    /// The `NAME` of each `TF_VAR_NAME`.
+    /// The environment variables that may be set: Terraform's own, and any that are written to
+    /// `$GITHUB_ENV`.
     pub environment: BTreeSet<Box<str>>,
     /// The names of the variables set with `-var`.
     pub variables: BTreeSet<Box<str>>,
     /// The names of the backend arguments set with `-backend-config`.
     pub backend_arguments: BTreeSet<Box<str>>,
-    /// Whether a workflow selects a Terraform workspace.
+    /// Whether a Terraform workspace is selected.
     pub selects_workspace: bool,
-    /// Whether a `-var` option sets a variable whose name is computed.
-    pub has_unknown_variable: bool,
-    /// Whether a `-var-file` option may refer to something other than a `.tfvars` file. All
-    /// `.tfvars` files are read anyway.
-    pub has_unknown_file: bool,
+    pub unknown_sources: BTreeSet<UnknownSource>,
 }
 
 pub(crate) type MentionsByDirectory = BTreeMap<CommandDirectory, MentionedInputs>;
 
-/// Collects the inputs that a workflow mentions, grouped by the directories they may be passed to.
-/// `reached_by_job` lists, for each job in order, the directories in which it may run Terraform.
-pub(super) fn find_by_directory(
-    workflow: &Expression,
-    source: &Source,
-    reached_by_job: Vec<BTreeSet<CommandDirectory>>,
-    scripts: &ScriptFiles,
-) -> MentionsByDirectory {
-    let mut shared = MentionedInputs::find_in_text(&find_shared_text(workflow, source));
-    for script in scripts.sources() {
-        shared.merge(&MentionedInputs::find_in_text(script.text()));
-    }
-    let mut by_directory = MentionsByDirectory::new();
-    for (job, mut reached) in list_jobs(workflow).zip(reached_by_job) {
-        let own = MentionedInputs::find_in_job(job, source);
-        // The job mentions inputs but runs no command that we recognize, so they must be meant for
-        // an unknown wrapper.
-        if reached.is_empty() && own != MentionedInputs::default() {
-            reached.insert(CommandDirectory::anywhere());
-        }
-        for directory in reached {
-            let inputs = by_directory.entry(directory).or_default();
-            inputs.merge(&own);
-            inputs.merge(&shared);
-        }
-    }
-    if by_directory.is_empty() {
-        by_directory.insert(CommandDirectory::anywhere(), shared);
-    }
-    by_directory
-}
-
-/// Returns the part of the workflow that applies to every job, which is everything outside `jobs`.
-/// If the file uses YAML anchors, one job can reuse another's text, so the whole file is returned.
-fn find_shared_text(workflow: &Expression, source: &Source) -> String {
-    let mut text = source.text().to_owned();
-    if let Some(jobs) = workflow.get("jobs")
-        && !YAML_ANCHOR.is_match(&text)
-    {
-        text.replace_range(jobs.span.range(), "\n");
-    }
-    text
-}
-
 impl MentionedInputs {
-    fn find_in_text(text: &str) -> Self {
+    /// Searches the part of a workflow that applies to every job, which is everything outside
+    /// `jobs`. With YAML anchors, one job can reuse another's text, so the whole file is searched.
+    pub(super) fn find_in_workflow(workflow: &Expression, source: &Source) -> Self {
+        let mut text = source.text().to_owned();
+        if let Some(jobs) = workflow.get("jobs")
+            && !YAML_ANCHOR.is_match(&text)
+        {
+            text.replace_range(jobs.span.range(), "\n");
+        }
+        Self::find_in_text(&text)
+    }
+
+    /// Searches a job, including the inputs that it passes to actions or to a reusable workflow.
+    pub(super) fn find_in_job(job: &Expression, steps: &[Expression], source: &Source) -> Self {
+        let mut inputs = Self::find_in_text(source.slice(job.span));
+        let calls = steps.iter().chain([job]).filter_map(|it| it.get("with"));
+        for entry in calls.flat_map(Expression::entries) {
+            inputs.add_action_input(
+                source.slice(entry.key.span()),
+                &without_hash_comments(source.slice(entry.value.span)),
+            );
+        }
+        inputs
+    }
+
+    pub(super) fn find_in_text(text: &str) -> Self {
         let text = &*without_hash_comments(text);
         let selections = [
             "TF_WORKSPACE",
@@ -105,13 +90,20 @@ impl MentionedInputs {
             "workspace new",
             "workspace:",
         ];
+        let names = TERRAFORM_VARIABLE.captures_iter(text);
         let mut inputs = Self {
+            environment: names.map(|it| it[1].into()).collect(),
             selects_workspace: selections.iter().any(|it| text.contains(it)),
             ..Self::default()
         };
-        if text.contains("TF_VAR_") {
-            let names = ENVIRONMENT_NAME.captures_iter(text);
-            inputs.environment.extend(names.map(|it| it[1].into()));
+        // The rest of the name is computed, as in `TF_VAR_$key`.
+        if inputs.environment.remove("TF_VAR_") {
+            inputs.unknown_sources.insert(UnknownSource::ComputedName);
+        }
+        for line in text.lines() {
+            if EXPORT.is_match(line) {
+                inputs.add_export(line);
+            }
         }
         for option in OPTION.captures_iter(text) {
             let rest = &text[option.get_match().end()..];
@@ -120,28 +112,44 @@ impl MentionedInputs {
             let name = ASSIGNMENT
                 .captures(value)
                 .filter(|it| it.get_match().start() == 0);
-            inputs.add(
+            inputs.add_option(
                 &option[1],
                 value,
-                name.map(|it| it[1].into()).into_iter().collect::<Vec<_>>(),
+                Vec::from_iter(name.map(|it| it[1].into())),
             );
         }
         inputs
     }
 
-    fn find_in_job(job: &Expression, source: &Source) -> Self {
-        let mut inputs = Self::find_in_text(source.slice(job.span));
-        let calls = list_steps(job).iter().chain([job]);
-        for entry in calls
-            .filter_map(|it| it.get("with"))
-            .flat_map(Expression::entries)
-        {
-            inputs.add_action_input(
-                source.slice(entry.key.span()),
-                &without_hash_comments(source.slice(entry.value.span)),
-            );
-        }
-        inputs
+    /// Lists the `NAME` of each `TF_VAR_NAME`.
+    pub(crate) fn exported_variables(&self) -> impl Iterator<Item = &str> {
+        let names = self.environment.iter();
+        names.filter_map(|name| name.strip_prefix("TF_VAR_"))
+    }
+
+    /// Whether a variable or a backend argument is named, or a workspace is selected.
+    pub(super) fn names_input(&self) -> bool {
+        self.selects_workspace
+            || self.exported_variables().next().is_some()
+            || !self.variables.is_empty()
+            || !self.backend_arguments.is_empty()
+    }
+
+    pub(crate) fn merge(&mut self, other: &Self) {
+        self.environment.extend(other.environment.clone());
+        self.variables.extend(other.variables.clone());
+        self.backend_arguments
+            .extend(other.backend_arguments.clone());
+        self.selects_workspace |= other.selects_workspace;
+        self.unknown_sources.extend(&other.unknown_sources);
+    }
+
+    /// Records a line that matches [`EXPORT`].
+    fn add_export(&mut self, line: &str) {
+        match ECHOED_ASSIGNMENT.captures(line) {
+            Some(echo) => self.environment.insert(echo[1].into()),
+            None => self.unknown_sources.insert(UnknownSource::Environment),
+        };
     }
 
     /// Records an input passed to an action or a reusable workflow. The Terraform option it
@@ -156,26 +164,20 @@ impl MentionedInputs {
             _ => return,
         };
         let names = ASSIGNMENT.captures_iter(value).map(|it| it[1].into());
-        self.add(option, value, names.collect());
+        self.add_option(option, value, names.collect());
     }
 
     /// Records one use of an option such as `-var`. `names` are the names assigned in `value`.
-    fn add(&mut self, option: &str, value: &str, names: Vec<Box<str>>) {
+    fn add_option(&mut self, option: &str, value: &str, names: Vec<Box<str>>) {
         match option {
-            "var" if names.is_empty() => self.has_unknown_variable |= value.contains('$'),
+            "var" if names.is_empty() && value.contains('$') => {
+                self.unknown_sources.insert(UnknownSource::ComputedValues);
+            }
             "var" => self.variables.extend(names),
-            "var-file" => self.has_unknown_file |= !value.contains(".tfvars"),
+            // All `.tfvars` files are read anyway.
+            "var-file" if value.contains(".tfvars") => {}
+            "var-file" => _ = self.unknown_sources.insert(UnknownSource::Options),
             _ => self.backend_arguments.extend(names),
         }
-    }
-
-    pub(crate) fn merge(&mut self, other: &Self) {
-        self.environment.extend(other.environment.clone());
-        self.variables.extend(other.variables.clone());
-        self.backend_arguments
-            .extend(other.backend_arguments.clone());
-        self.selects_workspace |= other.selects_workspace;
-        self.has_unknown_variable |= other.has_unknown_variable;
-        self.has_unknown_file |= other.has_unknown_file;
     }
 }

@@ -1,15 +1,9 @@
 //! Finds the `terraform` and `tofu` commands in a shell script, such as a workflow's `run` step,
 //! and parses the options that determine which stack is applied and with which variables.
-//!
-//! The surrounding script matters too. After `export TF_VAR_env=…` or `source env.sh`, for example,
-//! the values in the step's `env` can no longer be trusted.
 
 use std::collections::BTreeSet;
-use std::sync::LazyLock;
 
-use gantrycd_base::text::without_hash_comments;
-use regex::Regex;
-
+use super::UnknownSource;
 use super::shell::{UNKNOWN, split_commands};
 
 /// The `plan` and `apply` options that accept their value as a separate word, as in `-out tfplan`.
@@ -31,21 +25,7 @@ const OPTIONS_WITH_VALUE: &[&str] = &[
     "var-file",
 ];
 
-/// Environment variables that add options to `plan` or `apply`.
-pub(super) const OPTION_VARIABLES: &[&str] =
-    &["TF_CLI_ARGS", "TF_CLI_ARGS_plan", "TF_CLI_ARGS_apply"];
-
-/// Matches the name of a `TF_` variable that a script may set. Any occurrence other than `$NAME` or
-/// `${NAME}` is assumed to be a write.
-static WRITTEN_NAME: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"(?:^|[^${])\b(TF_[A-Za-z0-9_]+)").unwrap());
-
-/// Matches a variable name that is computed at run time, such as `TF_VAR_$key`.
-static COMPUTED_NAME: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(&format!(r#"TF_VAR_["']?[$%{{{UNKNOWN}]"#)).unwrap());
-
-/// A `terraform` or `tofu` command that plans or applies a stack, or selects its backend or
-/// workspace.
+/// A `terraform` or `tofu` command.
 #[derive(PartialEq, Debug)]
 pub struct TerraformCall {
     /// The target of each `cd` that precedes the command in the script.
@@ -65,67 +45,52 @@ pub enum TerraformCommand {
     Init(Vec<String>),
     /// `workspace select NAME` or `workspace new NAME`.
     SelectWorkspace(String),
+    /// A command that neither applies a stack nor prepares an apply.
+    Other,
 }
 
 /// The command-line options and surrounding shell commands that may override a step's `env`
 /// entries.
 #[derive(Clone, PartialEq, Default, Debug)]
 pub struct InputOptions {
-    /// The input variables set by `-var`, or by assigning `TF_VAR_NAME` in the script.
+    /// The input variables set by `-var`.
     pub variables: BTreeSet<String>,
     /// The files passed with `-var-file`.
     pub variable_files: Vec<String>,
-    /// Whether the command may receive unknown options, which could set any variable.
-    pub may_set_any: bool,
-    /// Whether the script may set environment variables with unknown names.
-    pub may_export_any: bool,
-    /// Whether the script may unset `env` entries, or use them with a different workspace by
-    /// setting `TF_WORKSPACE`.
-    pub(super) may_change_entries: bool,
+    pub unknown_sources: BTreeSet<UnknownSource>,
 }
 
-/// Returns a script's `init`, `plan -out`, `apply` and workspace selection commands, in order.
+/// Returns a script's `terraform` and `tofu` commands, in order.
 pub fn find_terraform_calls(script: &str) -> Vec<TerraformCall> {
     if !script.contains("terraform") && !script.contains("tofu") {
         return Vec::new();
     }
-    let code = without_hash_comments(script);
-    let written: Vec<_> = WRITTEN_NAME
-        .captures_iter(&code)
-        .map(|it| it[1].to_owned())
-        .collect();
-    let assigned = written
-        .iter()
-        .filter_map(|name| name.strip_prefix("TF_VAR_"));
-    let mut options = InputOptions {
-        variables: assigned.map(str::to_owned).collect(),
-        variable_files: Vec::new(),
-        may_set_any: written
-            .iter()
-            .any(|name| OPTION_VARIABLES.contains(&&**name)),
-        may_export_any: COMPUTED_NAME.is_match(&code),
-        may_change_entries: written.iter().any(|name| name == "TF_WORKSPACE"),
-    };
+    let mut options = InputOptions::default();
     let mut directory_changes = Vec::new();
     let mut calls = Vec::new();
     for words in split_commands(script) {
         directory_changes.extend(read_directory_change(&words));
-        match &*words[0] {
-            "." | "source" | "eval" => options.may_export_any = true,
-            "unset" => options.may_change_entries = true,
-            "export" | "declare" => {
-                let mut names = words.iter().filter_map(|word| word.split('=').next());
-                options.may_export_any |= names.any(|name| name.contains(UNKNOWN));
-            }
-            _ => calls.extend(read_call(&words, &directory_changes, &options)),
+        if may_change_environment(&words) {
+            options.unknown_sources.insert(UnknownSource::Environment);
         }
+        calls.extend(read_call(&words, &directory_changes, &options));
     }
     calls
 }
 
+/// Whether a command may change environment variables that it doesn't name, like `source .env`.
+fn may_change_environment(words: &[String]) -> bool {
+    let mut names = words.iter().filter_map(|word| word.split('=').next());
+    match &*words[0] {
+        "." | "source" | "eval" => true,
+        "export" | "declare" | "unset" => names.any(|name| name.contains(UNKNOWN)),
+        _ => false,
+    }
+}
+
 /// If the command is `cd` or similar, returns its target. The target is [`UNKNOWN`] unless there is
 /// exactly one argument.
-pub(super) fn read_directory_change(words: &[String]) -> Option<String> {
+fn read_directory_change(words: &[String]) -> Option<String> {
     let is_change = matches!(
         &*words[0],
         "cd" | "pushd" | "popd" | "Set-Location" | "Push-Location"
@@ -152,23 +117,20 @@ fn read_call(
     let (global, arguments) = arguments.split_at(global_count);
     let directory = global.iter().find_map(|word| word.strip_prefix("-chdir="));
     let (command, arguments) = arguments.split_first()?;
-    let command = match &**command {
-        "apply" | "plan" => read_plan_or_apply(command, arguments, options.clone())?,
-        "init" => TerraformCommand::Init(arguments.to_vec()),
-        "workspace" => {
-            let (action, arguments) = arguments.split_first()?;
-            let mut names = arguments.iter().filter(|word| !word.starts_with('-'));
-            if !matches!(&**action, "select" | "new") {
-                return None;
-            }
-            TerraformCommand::SelectWorkspace(names.next()?.clone())
-        }
-        _ => return None,
+    let mut operands = arguments.iter().filter(|word| !word.starts_with('-'));
+    let command = match (&**command, operands.next().map(String::as_str)) {
+        ("apply" | "plan", _) => read_plan_or_apply(command, arguments, options.clone()),
+        ("init", _) => Some(TerraformCommand::Init(arguments.to_vec())),
+        ("workspace", Some("select" | "new")) => operands
+            .next()
+            .cloned()
+            .map(TerraformCommand::SelectWorkspace),
+        _ => None,
     };
     Some(TerraformCall {
         directory_changes: directory_changes.to_vec(),
         directory: directory.unwrap_or_default().to_owned(),
-        command,
+        command: command.unwrap_or(TerraformCommand::Other),
     })
 }
 
@@ -202,7 +164,9 @@ fn read_plan_or_apply(
     while let Some(argument) = arguments.next() {
         let Some(option) = argument.strip_prefix('-') else {
             // An expansion such as `$OPTIONS` may contain options as well as a plan file.
-            options.may_set_any |= argument.starts_with(UNKNOWN);
+            if argument.starts_with(UNKNOWN) {
+                options.unknown_sources.insert(UnknownSource::Options);
+            }
             applied_plan = Some(argument.clone());
             continue;
         };
@@ -222,10 +186,17 @@ fn read_plan_or_apply(
                 Some((variable, _)) if !variable.contains(UNKNOWN) => {
                     options.variables.insert(variable.trim().to_owned());
                 }
-                _ => options.may_set_any = true,
+                _ => {
+                    _ = options
+                        .unknown_sources
+                        .insert(UnknownSource::ComputedValues)
+                }
             },
             "var-file" => options.variable_files.push(value.to_owned()),
-            name => options.may_set_any |= name.contains(UNKNOWN),
+            name if name.contains(UNKNOWN) => {
+                options.unknown_sources.insert(UnknownSource::Options);
+            }
+            _ => {}
         }
     }
     Some(match command {

@@ -63,9 +63,6 @@ pub(super) trait Contexts {
     /// Returns the value of a reference, or `None` if it's unknown. For `matrix.stack.path`,
     /// `context` is `matrix` and `names` holds the other two parts.
     fn resolve(&self, context: &str, names: &[&str]) -> Option<WorkflowText>;
-
-    /// Called when expanding a string exceeds [`Limit::WorkflowText`].
-    fn report_long_text(&self) {}
 }
 
 /// Treats every context as unknown.
@@ -130,7 +127,6 @@ fn evaluate_text(
             inserted += value.iter().map(TextPart::size).sum::<usize>();
             parts.extend(value);
         } else {
-            contexts.report_long_text();
             parts.push(TextPart::Unknown);
         }
         start = (range.end + 2).min(text.len());

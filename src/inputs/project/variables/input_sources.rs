@@ -250,7 +250,10 @@ impl InputSources {
 
     fn workflow_inputs(&self, stack: &StackDefinition) -> Option<WorkflowInputs> {
         let repository = self.github.applying(&stack.directory)?;
-        Some(repository.inputs(&stack.as_applied(), |it| self.variable_files.find(it)))
+        let has_var_files = stack.var_files.is_some();
+        Some(repository.inputs(&stack.as_applied(), has_var_files, |it| {
+            self.variable_files.find(it)
+        }))
     }
 
     /// Accounts for HCP Terraform workspace variables, which we can't see. They override
@@ -275,9 +278,11 @@ impl InputSources {
         workflows: WorkflowInputs,
     ) -> Vec<VariableLayer> {
         let mut layers = Vec::new();
-        let may_have_untraced_inputs =
-            workflows.may_have_untraced_inputs(stack.var_files.is_some());
-        if workflows.may_override_files(stack.var_files.is_some()) {
+        if workflows
+            .unknown_sources
+            .iter()
+            .any(|it| it.overrides_files())
+        {
             layers.push(VariableLayer::Unreadable);
         }
         layers.push(VariableLayer::Unknown(
@@ -297,7 +302,7 @@ impl InputSources {
         layers.push(VariableLayer::Unknown(
             workflows.overridden.into_iter().collect::<Vec<_>>(),
         ));
-        if may_have_untraced_inputs {
+        if workflows.may_have_untraced_inputs {
             layers.push(VariableLayer::MayOverride(
                 root.variables.names().map(Box::from).collect(),
             ));
@@ -390,7 +395,7 @@ impl StackDefinition {
 /// Builds the layers for the `TF_VAR_NAME` environment variables that workflows set.
 fn environment_layers(root: &Module, workflows: &WorkflowInputs) -> Vec<VariableLayer> {
     let mut layers = Vec::new();
-    if root.missing_files.is_some() || workflows.may_override_defaults() {
+    if root.missing_files.is_some() || !workflows.unknown_sources.is_empty() {
         layers.push(VariableLayer::Unreadable);
     }
     layers.push(VariableLayer::Values(entry_values(root, workflows)));

@@ -162,7 +162,6 @@ fn variable_becomes_unknown_only_if_a_workflow_may_set_it_with_higher_precedence
         // These can't set `var.realm` for this stack.
         (earlier, "echo IMAGE=$TAG >> $GITHUB_ENV", 0),
         (earlier, "test -f a && echo A=1 >> $GITHUB_ENV", 0),
-        (earlier, r#""{\necho 'A<<END'\ncat a\necho END\necho B=1\n} >> $GITHUB_ENV""#, 0),
         ("run: tofu init", "with: { text: '${{ toJSON(github.event) }}' }", 0),
         ("on: push", "on: workflow_call", 0),
         ("on: push", "env: { TF_CLI_ARGS: -no-color }", 0),
@@ -180,9 +179,9 @@ fn variable_becomes_unknown_only_if_a_workflow_may_set_it_with_higher_precedence
         (apply, "tofu apply -var-file=${{ inputs.stage }}.tfvars", 2),
         (apply, "tofu apply -var-file=missing.tfvars", 2),
         (apply, "tofu apply downloaded.plan", 2),
-        ("on: push", "env: { TF_CLI_ARGS_apply: -var realm=live }", 2),
         (earlier, "./values > web/a.auto.tfvars", 2),
         // An explicit `-var realm` overrides every file, but not `variables` in `gantrycd.hcl`.
+        ("on: push", "env: { TF_CLI_ARGS_apply: -var realm=live }", 3),
         (earlier, "cd web && tofu apply -var realm=live", 3),
         (earlier, "tofu -chdir=$STACK apply -var realm=live", 3),
         (apply, "tofu plan -out=./p -var realm=live && tofu apply p", 3),
@@ -207,6 +206,35 @@ fn var_file_option_with_a_computed_path_is_assumed_to_be_the_file_listed_in_gant
     );
     let option = ("tofu apply", "tofu apply -var-file=$FILE");
     check(&[WITHOUT_TF_VAR, option, var_files], "default!");
+}
+
+#[test]
+fn only_a_visible_override_discards_a_default_once_var_files_is_set() {
+    let saved_by_script = "./run.sh plan && tofu apply saved";
+    for (command, script, expected) in [
+        (saved_by_script, "tofu plan -out=saved", "default!"),
+        ("tofu apply $OPTIONS", "", "default!"),
+        ("source .env && tofu apply", "", "default!"),
+        // These name the variable, or show that they set some variable.
+        (
+            saved_by_script,
+            "tofu plan -out=saved -var realm=x",
+            UNKNOWN,
+        ),
+        (
+            saved_by_script,
+            "TF_VAR_realm=x tofu plan -out=saved",
+            UNKNOWN,
+        ),
+        (r#"tofu apply -var "$key=$value""#, "", UNKNOWN),
+        (r#"export "TF_VAR_$key=x"; tofu apply"#, "", UNKNOWN),
+    ] {
+        let files = format!("#- web/run.sh\n{script}");
+        let settings = format!("{files}\n#- gantrycd.hcl\nstack \"web\" {{ var_files = [] }}");
+        let step = ("tofu apply", command);
+        check(&[WITHOUT_TF_VAR, step, ("other = 1", &settings)], expected);
+        check(&[WITHOUT_TF_VAR, step, ("other = 1", &files)], UNKNOWN);
+    }
 }
 
 #[test]

@@ -70,9 +70,9 @@ fn applies(workflow: &str) -> Vec<String> {
         for file in &apply.variable_files {
             line += &format!(" {}", file.display());
         }
-        // Unknown environment variables, the weakest source, aren't enough for `any`.
+        // Unknown environment variables, the weakest sources, aren't enough for `any`.
         if apply.may_have_other_inputs
-            || apply.unknown_sources.last() > Some(&UnknownSource::Environment)
+            || apply.unknown_sources.last() > Some(&UnknownSource::ComputedName)
         {
             line += " any";
         }
@@ -281,7 +281,9 @@ fn var_and_var_file_options_are_recorded_as_overriding_tf_vars() {
     assert_eq!(with_options("-var-file=$X"), ["live a=a b=b any"]);
     assert_eq!(with_options("$OPTIONS"), ["live a=a b=b any"]);
     let with_arguments = "run: tofu apply\nenv: { TF_CLI_ARGS_apply: -var=a=b, TF_VAR_a: a }";
-    assert_eq!(step_applies(with_arguments), [". a=a any"]);
+    assert_eq!(step_applies(with_arguments), [". a=a -var=a any"]);
+    let with_exports = "run: export TF_VAR_a=$(x); TF_VAR_b=c terraform apply";
+    assert_eq!(step_applies(with_exports), [". -var=a -var=b"]);
 }
 
 #[test]

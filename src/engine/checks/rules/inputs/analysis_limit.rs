@@ -35,7 +35,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use gantrycd_analysis::{Snapshot, truncated_searches};
 use gantrycd_base::limits::Limit;
 use gantrycd_base::text::{describe_stack, describe_stacks};
-use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::GapReason;
@@ -48,7 +47,7 @@ pub(crate) const CHECK: Check = Check {
     page: include_str!("../../../../../docs/checks/analysis-limit.md"),
     severity: Severity::Information,
     scope: CheckScope::Several(&[
-        CheckScope::StackOrFile(check, check_workflow),
+        CheckScope::Stack(check),
         CheckScope::Workspace(check_searches),
     ]),
     fixes: |snapshot, finding| {
@@ -167,20 +166,6 @@ fn cut_to_first_line(snapshot: &Snapshot, mut location: Location) -> Location {
         location.span = source.first_line(location.span);
     }
     location
-}
-
-/// Reports a limit exceeded by a GitHub Actions workflow, provided that the workflow applies a
-/// stack.
-fn check_workflow(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
-    let repository = snapshot.github().of_file(&file.path);
-    let workflow = repository.and_then(|it| it.workflows.get(&file.path));
-    let workflow = workflow.filter(|it| !it.applies.is_empty());
-    // Findings at the same location are merged anyway, so only report the first limit.
-    let limit = workflow.and_then(|it| it.exceeded_limits.first());
-    limit
-        .map(|it| limit_finding(super::first_line(file), "this workflow", *it))
-        .into_iter()
-        .collect()
 }
 
 fn limit_finding(location: Location, subject: &str, limit: Limit) -> Finding {

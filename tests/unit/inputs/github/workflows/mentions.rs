@@ -108,10 +108,8 @@ fn tf_var_exported_by_a_job_affects_only_the_stacks_that_it_may_apply() {
     let elsewhere = "{ run: terraform apply, working-directory: c }";
     for step in [
         elsewhere,
-        "run: cd c && terragrunt apply",
+        "run: cd c && tofu plan",
         "run: tofu -chdir=c/$PART $ACTION",
-        // This script only applies `c`.
-        "run: ./c.sh",
     ] {
         assert!(is_known(step), "{step}");
     }
@@ -123,6 +121,8 @@ fn tf_var_exported_by_a_job_affects_only_the_stacks_that_it_may_apply() {
         "run: cd a && terragrunt apply",
         "run: cd c && terragrunt run --all apply",
         "run: timeout 5m tofu -chdir=a apply",
+        // Scripts aren't interpreted, so we can't tell that this one only applies `c`.
+        "run: ./c.sh",
         "run: ./missing.sh",
         "run: make",
         "uses: acme/terraform@v1",

@@ -77,7 +77,7 @@ fn composite(step: &str) -> String {
 
 /// Each case is a step and the files that it runs, in which `LINE` stands for the line under test.
 #[test]
-fn shell_script_makes_only_the_variables_that_it_sets_unknown() {
+fn script_makes_only_the_variables_that_it_sets_unknown() {
     let inner = indoc! {"
         #- ci/inner
         #!/usr/bin/env bash
@@ -86,7 +86,10 @@ fn shell_script_makes_only_the_variables_that_it_sets_unknown() {
         ("run: ./ci/env.sh", "#- ci/env.sh\nLINE"),
         ("run: timeout 9 ci/inner", inner),
         (r#"run: echo "$(ci/inner)""#, inner),
-        ("{ run: bash -e inner, working-directory: ci }", inner),
+        ("{ run: bash -e ./inner, working-directory: ci }", inner),
+        ("run: python3 -u a.py", "#- a.py\nos.system('''LINE''')"),
+        // The script calls itself.
+        ("run: ./a.sh", "#- a.sh\nLINE\n./a.sh"),
         // One script sources another.
         (
             "run: sh a.sh",
@@ -124,17 +127,16 @@ fn script_or_action_that_cannot_be_analyzed_may_set_any_variable() {
         // The script is missing, or its path is uncertain.
         ("run: ./downloaded.sh", ""),
         ("run: ./$NAME.sh", ""),
-        ("run: cd ci && ./a.sh", "#- a.sh\n"),
-        // The script calls itself.
-        ("run: ./a.sh", "#- a.sh\n./a.sh"),
-        // Only shell scripts are analyzed.
-        ("run: python3 -u a.py", "#- a.py\nimport helper"),
-        ("run: ./a", "#- a\n#!/usr/bin/env node"),
+        ("run: cd ci && ./a.sh", "#- ci/a.sh\n"),
+        ("uses: ./missing", ""),
         ("run: make env", ""),
         // `github.env` is the path of the `GITHUB_ENV` file.
         ("run: cat a >> ${{ github.env }}", ""),
         // A JavaScript action.
-        ("uses: ./setup", "#- setup/action.yml\nruns: { main: a.js }"),
+        (
+            "uses: ./setup",
+            "#- setup/action.yml\nruns: { main: a.js }\n#- setup/a.js\ncore.exportVariable(a, b)",
+        ),
         (
             "uses: ./setup",
             &composite("run: cat a >> ${{ github.env }}"),

@@ -13,6 +13,7 @@ use indoc::{formatdoc, indoc};
 fn calls(script: &str) -> Vec<String> {
     let describe = |call: TerraformCall| {
         let text = match call.command {
+            TerraformCommand::Other => return None,
             TerraformCommand::Apply(options, file) => {
                 format!(
                     "apply {:?} {}",
@@ -32,16 +33,16 @@ fn calls(script: &str) -> Vec<String> {
             &call.directory
         };
         let text = format!("{directory}: {text}");
-        text.trim_end().replace(UNKNOWN, "?")
+        Some(text.trim_end().replace(UNKNOWN, "?"))
     };
     fn describe_inputs(options: &InputOptions) -> String {
         let variables = options.variables.iter().chain(&options.variable_files);
         let mut words: Vec<_> = variables.cloned().collect();
-        words.extend((options.may_set_any || options.may_export_any).then(|| "any".to_owned()));
+        words.extend((!options.unknown_sources.is_empty()).then(|| "any".to_owned()));
         words.join(" ")
     }
     let calls = find_terraform_calls(script);
-    calls.into_iter().map(describe).collect()
+    calls.into_iter().filter_map(describe).collect()
 }
 
 #[test]
@@ -91,10 +92,6 @@ fn variables_set_by_options_or_the_environment_are_collected() {
     }
     // `$OPTIONS` may also be a plan file.
     assert_eq!(calls("terraform apply $OPTIONS"), [r#".: apply "?" any"#]);
-    assert_eq!(
-        calls("export TF_VAR_a=$(x)\nTF_VAR_b=c terraform apply"),
-        [r#".: apply "" a b"#]
-    );
     // These may export any variable, which affects the apply after them but not the plan before.
     for export in [
         ". ./.env",

@@ -1,5 +1,4 @@
-//! Tests for `analysis-limit`, which reports that a stack or GitHub workflow is too large to be
-//! analyzed completely.
+//! Tests for `analysis-limit`, which reports that a stack is too large to be analyzed completely.
 //!
 //! In a fixture, `#- path` starts a file, and `^^^ CODE: TEXT` marks an expected finding whose
 //! message contains `TEXT`. Any unmarked finding fails the test. The states only serve to make
@@ -28,42 +27,6 @@ fn too_many_instances_in_a_downloaded_module_are_reported_at_its_call() {
           count = 200000
         }
     "#});
-}
-
-#[test]
-fn oversized_github_workflow_is_reported_only_if_it_runs_terraform_apply() {
-    // Each of these exceeds one limit: a script of over 1 MiB, a chain of 20 scripts that call each
-    // other, and a command that expands a 4 KiB variable 300 times.
-    let large = format!("#- s0.sh\n# {}\n", "x".repeat(1 << 20));
-    let script_chain = (0..20).map(|at| format!("#- s{at}.sh\n./s{}.sh\n", at + 1));
-    let long_command = format!("echo {}", "${{ env.A }}".repeat(300));
-    for (command, scripts, limit) in [
-        ("./s0.sh", large, Limit::ScriptSize),
-        ("./s0.sh", script_chain.collect(), Limit::ScriptDepth),
-        (&long_command, String::new(), Limit::WorkflowText),
-    ] {
-        // The finding underlines `on: push`, the first line of the workflow.
-        let mark = format!("^^^^^^^^ analysis-limit: {limit}\n");
-        // Only a workflow that applies Terraform matters, so the one that ends in `echo` has no
-        // finding.
-        for (last_step, mark) in [("terraform apply", &*mark), ("echo", "")] {
-            let long_value = "a".repeat(4096);
-            check(&formatdoc! {"
-                #- main.tf
-                locals {{}}
-                {scripts}
-                #- .github/workflows/w.yml
-                on: push
-                {mark}env:
-                  A: {long_value}
-                jobs:
-                  j:
-                    steps:
-                      - run: {command}
-                      - run: {last_step}
-            "});
-        }
-    }
 }
 
 /// Each module is within the limit of 50,000 instances on its own. Only `b` is edited, so the
