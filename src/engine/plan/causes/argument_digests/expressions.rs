@@ -209,8 +209,11 @@ impl Digester<'_> {
     /// unknown, an edit to any data file changes the digest.
     fn digest_file(&self, context: Context, path: &Expression) -> u64 {
         let path = &context.scope.evaluate_source(path).value;
-        match path.as_text().and_then(|it| context.scope.file(it)) {
+        let path = path.as_text();
+        match path.and_then(|it| context.scope.file(it)) {
             Some(content) => hash(content),
+            // A build artifact is missing in both revisions, whichever other file was edited.
+            None if path.is_some_and(|it| !context.scope.has_file(it)) => 0,
             None => self.input_edits.is_some_and(|it| it.has_data_files).into(),
         }
     }
