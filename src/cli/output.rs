@@ -77,7 +77,8 @@ pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(),
     if matches!(options.format, CheckFormat::Github | CheckFormat::Gitlab) {
         match report.summary.since {
             Some(_) => summary::list_unchecked(report)
-                .iter()
+                .into_iter()
+                .chain(summary::count_unchecked(report))
                 .for_each(super::print_message),
             None => super::print_coverage(&report.summary.coverage),
         }

@@ -15,6 +15,7 @@ mod directory_placeholders;
 mod environment_files;
 mod file_pattern;
 mod gap_remedies;
+mod gap_table;
 mod generators;
 mod home_files;
 mod labels;
@@ -35,6 +36,7 @@ mod workspace_hints;
 mod workspaces;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 
 use backend_config::ArgumentTexts;
 use backend_files::BackendChoice;
@@ -48,6 +50,7 @@ use repository::{Repository, StackDirectory};
 
 pub use coverage_report::CoverageReport;
 pub(crate) use coverage_report::GapReport;
+pub use gap_table::GapRow;
 pub use lone_directory::is_lone_directory;
 pub use next_step::{
     Advisor, NO_STATE_SOURCE, NextStep, environment_advice, suggest_scope_for_undeployed_stack,
@@ -67,6 +70,8 @@ pub struct Proposal {
     pub questions: BTreeMap<String, BTreeSet<String>>,
     /// The pipeline files that mention a stack, relative to the workspace root.
     pub pipeline_files: BTreeSet<String>,
+    /// Each directory that gets `var_files`, paired with each file that the setting matches.
+    var_files: BTreeSet<(PathBuf, PathBuf)>,
 }
 
 /// The label of a `stack` block, which selects some or all of the stacks in one directory.
@@ -232,7 +237,9 @@ impl Proposal {
     /// Returns the remedy that tells the user to run `init`.
     fn remedy(&self) -> GapRemedy {
         let directories = count_noun(self.completed_count(), "directory");
-        GapRemedy::AddBackendOptions(directories)
+        GapRemedy::new(format!(
+            "run `gantrycd-ls init` to find out where the state of {directories} is stored"
+        ))
     }
 
     /// Explains in two sentences what is missing and that `init` can add it.
@@ -272,10 +279,6 @@ impl Proposal {
             );
             self.questions.insert(question, directories);
         }
-    }
-
-    fn has_var_files(&self) -> bool {
-        self.settings.values().any(|it| !it.var_files.is_empty())
     }
 
     fn completes(&self, directory: &str) -> bool {
@@ -380,6 +383,11 @@ impl Proposal {
                     if (has_default_files || !files.is_empty())
                         && block.is_none_or(|it| it.var_files.is_none())
                     {
+                        for pattern in &files {
+                            let paths = repository.all_matches(directory.path, pattern);
+                            let pairs = paths.iter().map(|it| (directory.path.into(), it.clone()));
+                            self.var_files.extend(pairs);
+                        }
                         let settings = self.entry(directory, &suffix);
                         settings.needs_no_file = files.is_empty();
                         settings.var_files = files;

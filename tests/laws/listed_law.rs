@@ -87,15 +87,7 @@ pub fn list_unchecked(edit: &Edit, review: &Review, change: &ChangeReach) -> Vec
         return Vec::new();
     }
     let snapshot = edit.fixture.snapshot();
-    // Name every edit, rather than only the first few.
-    let names_all = true;
-    UncheckedLines::new(
-        &Advisor::new(&snapshot),
-        &review.snapshot,
-        change,
-        names_all,
-    )
-    .lines
+    UncheckedLines::new(&Advisor::new(&snapshot), &review.snapshot, change).lines
 }
 
 /// Whether `check --since` prints neither a finding nor a line about something it didn't check.

@@ -9,6 +9,7 @@ use std::time::SystemTime;
 use gantrycd_analysis::{Coverage, Snapshot, count_reviewed_coverage};
 use gantrycd_checks::{self as checks, Finding, Severity};
 use gantrycd_inputs::settings::Settings;
+use gantrycd_views::setup::GapRow;
 
 pub struct Verdict {
     /// Each finding, as `SEVERITY CODE STACK: TITLE`.
@@ -106,7 +107,7 @@ pub fn list_gaps(snapshot: &Snapshot) -> Vec<(String, String)> {
     let coverage = count_coverage(snapshot);
     let mut gaps = Vec::new();
     for gap in &coverage.gaps {
-        let reason = gap.reason.name();
+        let reason = GapRow::of(gap.reason).code;
         let causes = Vec::from_iter(gap.extent.causes.iter().map(|cause| &**cause)).join(", ");
         for stack in &gap.stacks {
             gaps.push((format!("{reason} {}", stack.label()), causes.clone()));

@@ -64,7 +64,7 @@ impl<'a> CheckReport<'a> {
             reviewed.map(|it| CoverageReport::for_review(&advisor, snapshot, Some(it)));
         let concerning = concerning.as_ref().unwrap_or(&coverage);
         let unchecked = reviewed.map_or_else(UncheckedLines::default, |change| {
-            UncheckedLines::new(&advisor, snapshot, change, has_details)
+            UncheckedLines::new(&advisor, snapshot, change)
         });
         let since_gaps = workspace.review.iter().flat_map(|it| &it.summary.gaps);
         let mut gap_lines: Vec<_> = since_gaps.clone().cloned().collect();

@@ -40,12 +40,10 @@ pub(super) fn render(report: &CheckReport, problems: ProblemCounts) -> String {
 pub(super) fn list_unchecked(report: &CheckReport) -> Vec<String> {
     let mut lines: Vec<_> = report.list_unchecked().map(str::to_owned).collect();
     // An edit may also appear above, for instance because it loses its own stack's data.
-    let heading = if report.unchecked.next_step.is_some() {
-        "Not checked for effects on other stacks:"
-    } else if !report.touched.is_empty() {
-        "Not fully checked:"
-    } else {
+    let heading = if report.unchecked.summary.is_empty() {
         "Not checked:"
+    } else {
+        "Not checked for effects on other stacks:"
     };
     match &mut lines[..] {
         _ if report.has_details => {}
@@ -101,7 +99,8 @@ pub(super) fn summary_line(report: &CheckReport, problems: ProblemCounts) -> Str
     let counts = counts.map(|(count, words)| format!(", {count} {words}"));
     let rest = match &summary.since {
         Some(_) => {
-            describe_existing_problems(report).unwrap_or_default() + &describe_unchecked(report)
+            let unchecked = count_unchecked(report).map(|it| format!(" {it}"));
+            describe_existing_problems(report).unwrap_or_default() + &unchecked.unwrap_or_default()
         }
         None => format!(" Compared {}.", summary.coverage.share()),
     };
@@ -110,12 +109,14 @@ pub(super) fn summary_line(report: &CheckReport, problems: ProblemCounts) -> Str
 }
 
 /// Keeps the summary line from reading as an all-clear if part of a change wasn't checked.
-fn describe_unchecked(report: &CheckReport) -> String {
-    match report.unchecked.edit_count {
-        0 if report.hides_edits => " Part of the change was not checked.".to_owned(),
-        0 => String::new(),
-        count => format!(" {} not checked.", count_noun(count, "edit")),
-    }
+pub(super) fn count_unchecked(report: &CheckReport) -> Option<String> {
+    let edits = count_noun(report.unchecked.edit_count, "edit");
+    Some(match report.unchecked.edit_count {
+        0 if report.hides_edits => "Part of the change was not checked.".to_owned(),
+        0 => return None,
+        _ if report.list_unchecked().next().is_some() => format!("{edits} not checked."),
+        _ => format!("{edits} not checked. See `--details`."),
+    })
 }
 
 /// Builds the sentence that counts the problems `--since` omits because the base revision has them

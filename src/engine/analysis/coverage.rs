@@ -219,7 +219,6 @@ impl CoverageSum<'_> {
         for (reason, extent) in &coverage.gaps {
             let sum = self.gap(*reason, Some(stack.id));
             sum.resources += extent.resources;
-            sum.modules += extent.modules;
             extent.causes.iter().for_each(|cause| sum.add_cause(cause));
         }
         // If the cached state lacks some facts, its resources are still counted as compared,

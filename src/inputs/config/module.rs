@@ -478,7 +478,7 @@ impl Module {
     }
 
     /// Iterates over the module calls' sources, skipping those that aren't literals.
-    pub(crate) fn call_sources(&self) -> impl Iterator<Item = &ArcStr> {
+    pub fn call_sources(&self) -> impl Iterator<Item = &ArcStr> {
         self.facts.call_literals.iter().flat_map(|it| &it.source)
     }
 

@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 use super::json::{location_json, row_name_json, timed_state_json};
 use super::uses::end_json;
 use super::{ConfiguredTag, Explanation, MissingOwner, RowRelation};
+use crate::setup::GapRow;
 
 /// Converts everything known about a resource to a JSON object.
 pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value {
@@ -77,7 +78,7 @@ pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value
         "provider": explanation.provider_source.as_deref(),
         "deposed": record.and_then(|it| it.row.deposed.as_deref()),
         "state": state.map(|it| timed_state_json(snapshot, it)),
-        "not_compared": explanation.gap.map(|reason| reason.name()),
+        "not_compared": explanation.gap.map(|reason| GapRow::of(reason).code),
         "is_recorded": record.is_some(),
         "source": block.as_ref().map(location),
         "call": explanation.module_call.as_ref().map(location),

@@ -15,7 +15,11 @@ use gantrycd_plan::predict::{KnownId, KnownParts, MissingPart, find_known_parts}
 use gantrycd_plan::{GapReason, Stack};
 
 use super::compared_arguments::{describe_absent_id, describe_compared_arguments};
-use super::{EndpointReport, Markup, describe_gap_reason};
+use super::{EndpointReport, Markup};
+use crate::setup::GapRow;
+
+const UNCONFIRMED_DEFAULT: &str =
+    "it depends on a variable default that your pipeline may override";
 
 /// The heading of a resource whose ID we know nothing about.
 pub(crate) const UNKNOWN: &str = "Identity unknown";
@@ -243,8 +247,7 @@ impl Subject<'_> {
             MissingPart::ConfirmedDefault
                 if uses_default || self.find_gap() == Some(GapReason::UnconfirmedDefault) =>
             {
-                let cause = describe_gap_reason(GapReason::UnconfirmedDefault);
-                return (cause, Need::Variables);
+                (UNCONFIRMED_DEFAULT, Need::Variables)
             }
             _ if self.awaits_state() => (
                 "its ID comes from the state, which hasn't been fetched",
@@ -278,10 +281,11 @@ impl Subject<'_> {
                 self.explain_scope(key.map_or(Need::Nothing, Need::Endpoint))
             }
             Some(GapReason::UnknownScope) => self.explain_scope(Need::Nothing),
-            Some(gap @ GapReason::UnconfirmedDefault) => {
-                (describe_gap_reason(gap), Need::Variables)
+            Some(GapReason::UnconfirmedDefault) => (UNCONFIRMED_DEFAULT.into(), Need::Variables),
+            Some(gap) => {
+                let phrase = GapRow::of(gap).phrase;
+                return (Some(format!("Not compared yet ({phrase})")), Need::Nothing);
             }
-            Some(gap) => (describe_gap_reason(gap), Need::Nothing),
         };
         (Some(format!("Not compared yet, because {cause}")), need)
     }

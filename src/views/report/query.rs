@@ -17,7 +17,7 @@ use gantrycd_inputs::project::{NodeId, StackId, normalize};
 use gantrycd_plan::Stack;
 
 use super::suggestions::{find_nearest, not_found_message};
-use super::{Heading, Markup, describe_gap_reason};
+use super::{Heading, Markup};
 
 /// How a query was interpreted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -206,7 +206,7 @@ impl<'a> ResourceQuery<'a> {
             // A module call does not parse as an address, so append a placeholder resource.
             let address = Address::parse(text).filter(|it| !it.module.steps().is_empty());
             let address = address.or_else(|| Address::parse(&format!("{text}.any.name")))?;
-            let cause = describe_gap_reason(stack.explain_unread_module(&address)?.gap());
+            let cause = stack.explain_unread_module(&address)?;
             let name = describe_resource(text, &stack.name);
             Some(format!("{name} wasn't analyzed, because {cause}"))
         })

@@ -23,8 +23,9 @@ use super::phrases::name_resource;
 use super::uses::{end_address, locate_end};
 use super::{
     Explanation, IdentityStatus, Markup, MissingIdentity, QueryKind, Relation, ResourceMatches,
-    RowRelation, describe_gap_reason, group_by_phrase, row_name,
+    RowRelation, group_by_phrase, row_name,
 };
+use crate::setup::GapRow;
 
 /// The width of wrapped text, in characters.
 const WIDTH: usize = 96;
@@ -184,10 +185,7 @@ impl ReportPrinter<'_> {
         self.write_declaration(explanation);
         self.write_state(explanation);
         if let Some(reason) = explanation.gap {
-            self.write_field(
-                "compared",
-                &format!("no, because {}", describe_gap_reason(reason)),
-            );
+            self.write_field("compared", &format!("no ({})", GapRow::of(reason).phrase));
             if let Some(uncertainty) = &explanation.uncertainty {
                 self.write_field("uncertain", &uncertainty.to_string());
             }

@@ -5,7 +5,6 @@
 //! of findings isn't mistaken for a clean result. The command line, the editor and the graph share
 //! these messages.
 
-use std::mem::{Discriminant, discriminant};
 use std::time::SystemTime;
 
 use gantrycd_analysis::{
@@ -13,15 +12,15 @@ use gantrycd_analysis::{
     count_stack_coverage,
 };
 use gantrycd_base::text::{
-    capitalize, count_noun, describe_counted_stacks, describe_stacks, join_briefly, join_first,
-    quote_briefly,
+    capitalize, count_noun, describe_stacks, join_briefly, join_first, quote_briefly,
 };
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::GapReason;
 use serde::Serialize;
 
+use super::gap_remedies::find_remedy;
+use super::gap_table::GapRow;
 use super::remedy::GapRemedy;
-use super::unchecked_lines::name_gap;
 use super::{Advisor, Recommendation, RefreshScope};
 use crate::report::Markup;
 
@@ -64,11 +63,11 @@ pub struct GapReport {
     #[serde(skip)]
     stack_ids: Vec<StackId>,
     #[serde(skip)]
-    only_remedy: Option<Discriminant<GapRemedy>>,
+    remedy: Option<GapRemedy>,
 }
 
 fn serialize_reason<S: serde::Serializer>(reason: &GapReason, out: S) -> Result<S::Ok, S::Error> {
-    out.serialize_str(reason.name())
+    out.serialize_str(GapRow::of(*reason).code)
 }
 
 impl CoverageReport {
@@ -106,7 +105,7 @@ impl CoverageReport {
                 causes: Vec::new(),
                 stack_ids: Vec::new(),
                 without_remedy: "Some stacks weren't discovered".to_owned(),
-                only_remedy: Some(discriminant(&proposal.remedy())),
+                remedy: Some(proposal.remedy()),
             });
         }
         report
@@ -172,7 +171,7 @@ impl CoverageReport {
     pub fn messages_above(&self, step: Option<&Recommendation>) -> impl Iterator<Item = &str> {
         self.gaps.iter().map(move |gap| {
             if step
-                .zip(gap.only_remedy)
+                .zip(gap.remedy.as_ref())
                 .is_some_and(|(step, remedy)| step.has_remedy(remedy))
             {
                 &*gap.without_remedy
@@ -268,218 +267,52 @@ impl GapReport {
             _ if !causes.is_empty() => format!("the contents of {causes}"),
             _ => "the rest of the repository".to_owned(),
         };
-        format!("{subject} ({}; see `--details`)", name_gap(self.reason))
+        format!(
+            "{subject} ({}; see `--details`)",
+            GapRow::of(self.reason).phrase
+        )
     }
 
     fn new(advisor: &Advisor, gap: &Gap) -> Self {
         let stack_names: Vec<_> = gap.stacks.iter().map(|stack| stack.name()).collect();
         let mut message = describe_extent(gap);
         let without_remedy = message.clone();
-        let advice = advisor.advise(gap);
-        if let Some(advice) = &advice {
-            message += &format!(": {}", advice.describe(advisor.medium));
+        let remedy = find_remedy(advisor, gap);
+        if let Some(remedy) = &remedy {
+            message += &format!(": {}", remedy.describe(advisor.medium));
         }
-        let remedy = advice.as_ref().map(|advice| advice.first());
         Self {
             reason: gap.reason,
             resources: gap.extent.resources,
             stacks: stack_names.len(),
             stack_names,
-            refresh: remedy.and_then(|remedy| remedy.refresh_scope()),
-            command: remedy.and_then(|remedy| remedy.command()),
+            refresh: remedy.as_ref().and_then(GapRemedy::refresh_scope),
+            command: remedy.as_ref().and_then(GapRemedy::command),
             message,
             without_remedy,
             stack_ids: gap.stacks.clone(),
             causes: gap.main_causes.iter().map(ToString::to_string).collect(),
-            only_remedy: advice
-                .as_ref()
-                .filter(|it| it.is_single())
-                .map(|it| discriminant(it.first())),
+            remedy,
         }
     }
 }
 
-/// Describes a gap's size, followed by its main causes or, if it has none, its main stacks.
+/// Describes a gap's reason, its main causes or stacks, and its size, as in "Unknown value
+/// (var.env), so 3 resources weren't compared".
 pub(super) fn describe_extent(gap: &Gap) -> String {
+    let mut text = capitalize(&GapRow::of(gap.reason).phrase);
     let causes = &gap.main_causes;
-    if gap.reason == GapReason::NoState
-        && gap.extent.resources == 0
-        && causes.is_empty()
-        && !gap.main_stacks.is_empty()
-    {
-        let names = gap.main_stacks.iter().map(|stack| stack.name());
-        let stacks = capitalize(&describe_counted_stacks(gap.stacks.len(), names));
-        let verb = if gap.stacks.len() == 1 { "has" } else { "have" };
-        return format!("{stacks} {verb} no state, so some resources may have been missed");
-    }
-    let mut text = describe_size(gap);
     if !causes.is_empty() {
         text += &format!(" ({})", join_first(MAX_CAUSES, causes.len(), causes));
     } else if !gap.stacks.is_empty() {
-        let names = gap.main_stacks.iter().map(|stack| stack.name());
-        let stacks = if counts_stacks(gap.reason) {
-            join_briefly(names.len(), names.map(|name| Markup::Plain.stack(name)))
-        } else {
-            describe_stacks(names)
-        };
-        text += &format!(" ({stacks})");
+        text += &format!(" ({})", describe_stacks(&gap.main_stacks));
     }
-    text
-}
-
-/// Whether [`describe_size`] already mentions a number of stacks, so that their names can follow
-/// without repeating "stacks".
-fn counts_stacks(reason: GapReason) -> bool {
-    matches!(
-        reason,
-        GapReason::NoState
-            | GapReason::OldState
-            | GapReason::UnknownUses
-            | GapReason::UnknownReplacements
-            | GapReason::NoConfiguration
-    )
-}
-
-/// Describes a gap's size and reason, as in `117 resources are in 14 modules that are not
-/// installed`.
-fn describe_size(gap: &Gap) -> String {
-    let stacks = count_noun(gap.stacks.len(), "stack");
-    let named_stacks = || describe_stacks(&gap.stacks);
-    let causes = |noun| count_noun(gap.extent.causes.len().max(1), noun);
-    let modules = |state: &str| match gap.extent.modules {
-        0 | 1 => format!("1 module that is {state}"),
-        count => format!("{count} modules that are {state}"),
-    };
-    // Each verb in its singular, plural and infinitive form.
-    const IN: [&str; 3] = ["is in", "are in", "be in"];
-    const DEPEND: [&str; 3] = ["depends on", "depend on", "depend on"];
-    const HAVE: [&str; 3] = ["has", "have", "have"];
-    let ([one, several, infinitive], object) = match gap.reason {
-        // "At least", because the missing state may contain more resources.
-        GapReason::NoState if gap.extent.resources > 0 => {
-            let count = gap.extent.resources;
-            let resources = count_noun(count, "resource");
-            let verb = if count == 1 { "needs" } else { "need" };
-            return format!(
-                "At least {resources} {verb} state to be compared, and there is no state for \
-                 {stacks}"
-            );
-        }
-        GapReason::NoState => (IN, format!("{stacks} without state")),
-        GapReason::OldState => (IN, format!("{stacks} with outdated or incomplete state")),
-        GapReason::UnknownUses => {
-            return format!(
-                "Dependencies may be missed because an older gantrycd-ls cached the state of \
-                 {stacks}"
-            );
-        }
-        GapReason::UnknownReplacements => {
-            return format!(
-                "Replacements may be missed because an older gantrycd-ls cached the state of \
-                 {stacks}"
-            );
-        }
-        GapReason::MayReplace => {
-            let resources = count_noun(gap.extent.resources, "resource");
-            return format!("An apply may replace {resources} that other stacks need");
-        }
-        GapReason::UnconfirmedImport => {
-            return format!(
-                "An import in {} may not populate {}, so the apply may replace or change the \
-                 imported object",
-                named_stacks(),
-                causes("argument")
-            );
-        }
-        GapReason::UnknownRead => {
-            return format!(
-                "{} may need {} that an apply could remove or change",
-                capitalize(&named_stacks()),
-                causes("output")
-            );
-        }
-        GapReason::Limit => {
-            return format!(
-                "Findings may be missing, because gantrycd-ls stopped analyzing {} at a size limit",
-                named_stacks()
-            );
-        }
-        GapReason::DeletedStack => {
-            return format!(
-                "Other stacks may need objects managed by {} whose state isn't available",
-                causes("deleted stack")
-            );
-        }
-        GapReason::HiddenParent => {
-            return format!(
-                "An apply removes an object that may contain {} whose parent's name is marked \
-                 sensitive in the state",
-                causes("resource")
-            );
-        }
-        GapReason::UnknownId => {
-            return format!(
-                "An apply removes an object that {} may refer to in {} whose value is unknown",
-                named_stacks(),
-                causes("argument")
-            );
-        }
-        GapReason::NoConfiguration => (IN, format!("{stacks} without configuration")),
-        GapReason::ModuleNotInstalled => (IN, modules("not installed")),
-        GapReason::ModuleNotFound => (IN, modules("missing, excluded or unknown")),
-        GapReason::ModuleInDownload => (IN, modules("missing from `.terraform/modules`")),
-        GapReason::UnreadableFile => (IN, format!("{} that can't be read", causes("file"))),
-        GapReason::EncryptedFile => (IN, causes("encrypted file")),
-        GapReason::UnitFiles(unit_gap) => {
-            let units = count_noun(gap.stacks.len(), "unit");
-            (IN, format!("{units} where {unit_gap}"))
-        }
-        GapReason::UnreadUnits => {
-            let files = causes("Terragrunt stack file");
-            (
-                IN,
-                format!(
-                    "units that couldn't be read from {files}, because of an error or a remote or \
-                     unknown source"
-                ),
-            )
-        }
-        GapReason::UnreadableValues => {
-            return format!("The values in {} can't be read", causes("file"));
-        }
-        GapReason::UnnamedStack => (
-            IN,
-            format!(
-                "{} with neither a backend nor a calling module",
-                causes("directory")
-            ),
-        ),
-        GapReason::StackOrModule => (
-            IN,
-            format!("{} that nothing calls as a module", causes("directory")),
-        ),
-        GapReason::EmptySubmodule => (IN, causes("empty submodule")),
-        GapReason::SparseCheckout => (IN, "directories outside this sparse checkout".into()),
-        GapReason::UnreadFormat => (IN, "files that gantrycd-ls does not read".into()),
-        GapReason::UnknownScope | GapReason::UnknownScopeWithoutKey => {
-            (IN, "an unknown account, project or subscription".into())
-        }
-        GapReason::UnknownRegion => (IN, "an unknown region".into()),
-        GapReason::UnknownZone => (IN, "an unknown zone".into()),
-        GapReason::UnknownEndpoint => (IN, "an unknown cluster, server or organization".into()),
-        GapReason::UnknownValue => (DEPEND, "unknown values".into()),
-        GapReason::UnconfirmedDefault => (
-            DEPEND,
-            "variable defaults that your pipeline may override".into(),
-        ),
-        GapReason::InvalidTag => (HAVE, "an invalid gantrycd tag".into()),
-        GapReason::UnsupportedProvider => (HAVE, "an unsupported provider".into()),
-        GapReason::LegacyProvider => (IN, "state with no `provider` source address".into()),
-        GapReason::NoRule => (HAVE, "an ID that gantrycd-ls can't determine".into()),
-    };
+    // Missing state or code may contain more resources than we can count.
+    let is_open = gap.reason == GapReason::NoState || gap.reason.hides_code();
+    let bound = if is_open { "at least " } else { "" };
     match gap.extent.resources {
-        0 => format!("More resources may {infinitive} {object}"),
-        1 => format!("1 resource {one} {object}"),
-        count => format!("{count} resources {several} {object}"),
+        0 => format!("{text}, so findings may be missing"),
+        1 => format!("{text}, so {bound}1 resource wasn't compared"),
+        count => format!("{text}, so {bound}{count} resources weren't compared"),
     }
 }

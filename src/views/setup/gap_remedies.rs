@@ -1,208 +1,173 @@
 //! Chooses what to tell the user to do about each gap, which is a group of resources that couldn't
 //! be compared for the same reason.
 //!
-//! Most reasons map to a fixed remedy, such as downloading a module that isn't installed. Others
-//! depend on the stacks involved: an unknown value may call for a variable file, a list of
-//! Terraform workspaces or a saved plan. The wording of each remedy is in the `remedy` module.
+//! Most reasons have a fixed remedy in the `gap_table` module. The others depend on the stacks
+//! involved: an unknown value may call for a variable file, a list of Terraform workspaces or a
+//! saved plan.
 
 use std::path::Path;
 
-use gantrycd_analysis::Gap;
-use gantrycd_inputs::project::{UnreadContent, is_loaded_automatically};
-use gantrycd_inputs::settings::Tool;
-use gantrycd_inputs::terragrunt::{UnitGap, UnreadOutputs};
-use gantrycd_language::syntax::string_literal;
+use gantrycd_analysis::{Gap, Snapshot};
+use gantrycd_base::files::clean_path;
+use gantrycd_base::text::quote;
+use gantrycd_inputs::project::{
+    UnreadContent, is_loaded_automatically, is_local, source_directory,
+};
 use gantrycd_plan::{GapReason, LazyStack};
 
+use super::file_pattern::path_from;
+use super::gap_table::{GapRow, RemedyRule};
 use super::next_step::names_workspace;
-use super::remedy::{Advice, GapRemedy, ScopeExample};
-use super::{Advisor, NextStep, Proposal, environment_advice};
+use super::remedy::{
+    ADD_VAR_FILES, CHECK_PLAN, CORRECT_FILES, GapRemedy, INIT_SUBMODULES, RefreshScope,
+    SET_VARIABLES, write_scope_example,
+};
+use super::{Advisor, NextStep, environment_advice};
 
-impl Advisor<'_> {
-    /// Returns the advice for closing a gap, or `None` if we have none to offer.
-    pub(super) fn advise(&self, gap: &Gap) -> Option<Advice> {
-        let remedy = match gap.reason {
-            GapReason::NoState | GapReason::OldState => return self.advise_on_states(&gap.stacks),
-            GapReason::UnknownUses | GapReason::UnknownReplacements => GapRemedy::RefreshChanged,
-            GapReason::MayReplace | GapReason::UnconfirmedImport => GapRemedy::Plan,
-            GapReason::UnknownRead => GapRemedy::CompareUses,
-            GapReason::UnknownId => GapRemedy::SetArgument,
-            GapReason::DeletedStack => GapRemedy::FetchOlderState,
-            GapReason::HiddenParent => GapRemedy::RevealName,
-            GapReason::NoConfiguration => {
-                self.stacks_in(gap).find_map(|it| it.orphaned_copy())?;
-                GapRemedy::DeleteCopy
+/// Returns the advice for closing a gap, or `None` if we have none to offer.
+pub(super) fn find_remedy(advisor: &Advisor, gap: &Gap) -> Option<GapRemedy> {
+    let snapshot = advisor.snapshot;
+    let stacks: Vec<_> = (gap.main_stacks.iter())
+        .map(|id| &**snapshot.stacks.lazy(*id))
+        .collect();
+    Some(match GapRow::of(gap.reason).remedy {
+        RemedyRule::None => return None,
+        // Only a cached state can be deleted. Any other was put there by the user.
+        RemedyRule::Fixed(_)
+            if gap.reason == GapReason::NoConfiguration
+                && stacks.iter().all(|it| it.orphaned_copy().is_none()) =>
+        {
+            return None;
+        }
+        // SOPS files stay encrypted in a checkout, so only a plan can show their values.
+        RemedyRule::Fixed(_)
+            if gap.reason == GapReason::EncryptedFile && !snapshot.missing_content.is_locked =>
+        {
+            GapRemedy::new(CHECK_PLAN)
+        }
+        RemedyRule::Fixed(clause) => GapRemedy::new(clause),
+        RemedyRule::Refresh(scope) => GapRemedy::Refresh(scope),
+        RemedyRule::ObtainState => advisor.advise_on_states(&gap.stacks)?,
+        RemedyRule::LocateModule => locate_module(snapshot, stacks),
+        RemedyRule::DeclareScope(fallback) => {
+            declare_scope(advisor, gap).unwrap_or_else(|| GapRemedy::new(fallback))
+        }
+        RemedyRule::ProvideValues => environment_advice(stacks.iter().copied())
+            .unwrap_or_else(|| provide_values(advisor, gap, &stacks)),
+    })
+}
+
+/// Explains how to make the local modules of `stacks` readable.
+pub(super) fn locate_module<'a>(
+    snapshot: &Snapshot,
+    stacks: impl IntoIterator<Item = &'a LazyStack>,
+) -> GapRemedy {
+    let trees = stacks.into_iter().filter_map(|it| it.tree.as_ref());
+    for module in trees.flat_map(|tree| tree.distinct_modules()) {
+        let sources = module.call_sources().filter(|it| is_local(it));
+        for directory in sources.filter_map(|it| source_directory(module, it)) {
+            let mut submodules = snapshot.missing_content.empty_submodules.iter();
+            if submodules.any(|it| directory.starts_with(it)) {
+                return GapRemedy::new(INIT_SUBMODULES);
             }
-            GapReason::ModuleNotInstalled => GapRemedy::RefreshModules,
-            GapReason::ModuleInDownload => {
-                let tool = self.stacks_in(gap).next().and_then(|it| it.read_tool());
-                GapRemedy::InstallWithTool(tool.map_or(Tool::Terraform, |it| it.tool).as_str())
+            let mut ancestors = snapshot.root.ancestors();
+            let common = ancestors.find(|it| directory.starts_with(it));
+            if let Some(common) = common.filter(|it| **it != *snapshot.root && directory.is_dir()) {
+                return GapRemedy::new(format!(
+                    "run `check` in {}, because module {} is outside this workspace",
+                    quote(clean_path(&path_from(&snapshot.root, common))),
+                    quote(path_from(&snapshot.root, &directory))
+                ));
             }
-            GapReason::ModuleNotFound
-                if !self.snapshot.missing_content.empty_submodules.is_empty() =>
-            {
-                GapRemedy::InitSubmodules
-            }
-            GapReason::ModuleNotFound => GapRemedy::CorrectSource,
-            GapReason::UnreadableFile | GapReason::UnreadableValues => GapRemedy::CorrectFiles,
-            GapReason::UnnamedStack => GapRemedy::AddStacks,
-            GapReason::StackOrModule => {
-                GapRemedy::NameOrExclude(string_literal(gap.extent.causes.first()?))
-            }
-            GapReason::LegacyProvider => GapRemedy::UpgradeState,
-            GapReason::EncryptedFile if self.snapshot.missing_content.is_locked => {
-                GapRemedy::Decrypt
-            }
-            // SOPS files stay encrypted in a checkout, so only a plan can show their values.
-            GapReason::EncryptedFile => GapRemedy::Plan,
-            GapReason::UnitFiles(unit_gap) => self.find_unit_remedy(gap, unit_gap),
-            GapReason::EmptySubmodule => GapRemedy::InitSubmodules,
-            GapReason::SparseCheckout => GapRemedy::DisableSparseCheckout,
-            GapReason::UnknownScope | GapReason::UnknownEndpoint
-                if self.would_propose_scope(gap) =>
-            {
-                GapRemedy::AddScopes
-            }
-            GapReason::UnknownScope => GapRemedy::SetScope(self.find_scope_example(gap, "ID")?),
-            GapReason::UnknownEndpoint => self.find_endpoint_remedy(gap),
-            GapReason::UnknownScopeWithoutKey => GapRemedy::SetScopeInProvider,
-            GapReason::UnknownRegion => GapRemedy::SetPlacement("region"),
-            GapReason::UnknownZone => GapRemedy::SetPlacement("zone"),
-            GapReason::UnknownValue => self.find_value_remedy(gap),
-            GapReason::UnconfirmedDefault => self.find_variable_remedy(),
-            GapReason::UnreadUnits
-            | GapReason::UnreadFormat
-            | GapReason::InvalidTag
-            | GapReason::UnsupportedProvider
-            | GapReason::NoRule
-            | GapReason::Limit => return None,
-        };
-        Some(remedy.into())
+        }
     }
+    GapRemedy::new("verify the module's `source`, or check a plan with `--plan`")
+}
 
-    fn find_value_remedy(&self, gap: &Gap) -> GapRemedy {
-        if let Some(remedy) = environment_advice(self.stacks_in(gap)) {
-            return remedy;
-        }
-        let largest = gap
-            .main_stacks
-            .first()
-            .map(|id| self.snapshot.stacks.lazy(*id));
-        let Some(largest) = largest else {
-            return GapRemedy::Plan;
-        };
-        let has_workspace = gap.main_causes.iter().any(|it| it.ends_with(".workspace"));
-        if (has_workspace || has_variable(gap)) && lacks_workspaces(largest) {
-            return GapRemedy::ListWorkspaces;
-        }
-        if !has_variable(gap) {
-            return GapRemedy::Plan;
-        }
-        if self.stacks_in(gap).all(|it| self.has_unread_values(it)) {
-            return GapRemedy::CorrectFiles;
-        }
+/// Advises adding `scopes`, or returns `None` if no key of that setting would close the gap.
+fn declare_scope(advisor: &Advisor, gap: &Gap) -> Option<GapRemedy> {
+    let (subject, placeholder) = match gap.reason {
+        GapReason::UnknownScope => ("account, project or subscription", "ID"),
+        GapReason::UnknownEndpoint => ("cluster or server", "URL_OR_ID"),
+        _ => return None,
+    };
+    if advisor.would_propose_scope(gap) {
+        let clause = "run `gantrycd-ls init` to add `scopes` to gantrycd.hcl";
+        return Some(GapRemedy::new(clause));
+    }
+    let mut stacks = gap
+        .stacks
+        .iter()
+        .map(|id| advisor.snapshot.stacks.lazy(*id));
+    let example = stacks.clone().find_map(|stack| {
+        let extent = stack.outline.coverage.gaps.get(&gap.reason)?;
+        Some(write_scope_example(
+            stack,
+            extent.causes.first()?,
+            placeholder,
+        ))
+    });
+    if let Some(example) = example {
+        let clause = format!("declare each stack's {subject} in gantrycd.hcl, as in `{example}`");
+        return Some(GapRemedy::new(clause));
+    }
+    // A Terragrunt unit's provider block may be in a file that wasn't loaded.
+    let reason = stacks.find_map(|it| it.unit.as_ref()?.gap)?.into();
+    find_remedy(
+        advisor,
+        &Gap {
+            reason,
+            ..gap.clone()
+        },
+    )
+}
 
-        if let Some(path) = find_missing_var_file(largest) {
-            return GapRemedy::CreateVariableFile(self.snapshot.relative(path).to_string());
-        }
+/// `stacks` starts with the one that has the most resources in the gap.
+fn provide_values(advisor: &Advisor, gap: &Gap, stacks: &[&LazyStack]) -> GapRemedy {
+    let snapshot = advisor.snapshot;
+    let mut causes = gap.main_causes.iter();
+    let has_workspace = causes.clone().any(|it| it.ends_with(".workspace"));
+    let has_variable =
+        gap.reason == GapReason::UnconfirmedDefault || causes.any(|it| it.starts_with("var."));
+    let Some(largest) = stacks.first() else {
+        return GapRemedy::new(CHECK_PLAN);
+    };
+    if (has_workspace || has_variable) && lacks_workspaces(largest) {
+        GapRemedy::new(
+            "list your Terraform workspaces under `workspaces` in gantrycd.hcl. `gantrycd-ls \
+             init` adds the ones it finds in your files",
+        )
+    } else if !has_variable {
+        GapRemedy::new(CHECK_PLAN)
+    } else if stacks.iter().all(|it| has_unread_values(snapshot, it)) {
+        GapRemedy::new(CORRECT_FILES)
+    } else if let Some(path) = find_missing_var_file(largest) {
+        GapRemedy::new(format!(
+            "create {}, or fix `var_files` in gantrycd.hcl, where `*` stands for the part of the \
+             stack's name after `@`",
+            snapshot.relative(path)
+        ))
+    } else if advisor.next_step(largest) == Some(NextStep::RefreshWorkspaces) {
         // Setting variables wouldn't supply a value for `terraform.workspace`.
-        if self.next_step(largest) == Some(NextStep::RefreshWorkspaces) {
-            return GapRemedy::RefreshWorkspaces;
-        }
-        self.find_variable_remedy()
+        GapRemedy::Refresh(RefreshScope::AllWorkspaces)
+    } else if (advisor.proposed_var_files().iter())
+        .any(|(directory, _)| stacks.iter().any(|it| *it.directory == **directory))
+    {
+        GapRemedy::new(ADD_VAR_FILES)
+    } else {
+        GapRemedy::new(SET_VARIABLES)
     }
+}
 
-    fn find_variable_remedy(&self) -> GapRemedy {
-        if self.finds_variable_files() {
-            GapRemedy::AddVariableFiles
-        } else {
-            GapRemedy::SetVariables
-        }
-    }
-
-    /// Whether one of the stack's variable files or backend files couldn't be read.
-    pub(super) fn has_unread_values(&self, stack: &LazyStack) -> bool {
-        let mut files = self
-            .snapshot
-            .unread_paths
-            .iter()
-            .filter(|(_, it)| it.content == UnreadContent::Values);
-        files.any(|(path, _)| {
-            let mut passed = stack.var_files.iter().flatten().chain(&stack.backend_files);
-            passed.any(|it| it == path)
-                || path.parent() == Some(&stack.directory) && is_loaded_automatically(path)
-        })
-    }
-
-    /// Whether `init` would propose variable files. Finding out means reading all small files in
-    /// the repository, so this returns `false` in editors and once `gantrycd.hcl` exists.
-    pub(super) fn finds_variable_files(&self) -> bool {
-        let Some(found) = &self.has_variable_files else {
-            return false;
-        };
-        *found.get_or_init(|| {
-            self.snapshot.workspace_file().is_none() && Proposal::new(self.snapshot).has_var_files()
-        })
-    }
-
-    fn find_unit_remedy(&self, gap: &Gap, unit_gap: UnitGap) -> GapRemedy {
-        match unit_gap {
-            UnitGap::NotDownloaded | UnitGap::OutdatedDownload => GapRemedy::RefreshModules,
-            UnitGap::UnknownSource | UnitGap::UnknownInclude | UnitGap::UnknownGeneratedFile => {
-                environment_advice(self.stacks_in(gap)).unwrap_or(GapRemedy::Plan)
-            }
-            UnitGap::ChangedFiles => {
-                let hook = self.stacks_in(gap).find_map(|stack| {
-                    match stack.unit.as_ref()?.extra_outputs.unread.as_ref()? {
-                        UnreadOutputs::Hook(label) => Some(string_literal(label)),
-                        UnreadOutputs::Source(_) => None,
-                    }
-                });
-                hook.map_or(GapRemedy::Plan, GapRemedy::ListHooks)
-            }
-            UnitGap::UnknownDownloadDirectory => GapRemedy::SetDownloadDirectory,
-            UnitGap::MissingSource => GapRemedy::CorrectSource,
-            UnitGap::UnreadableFile => GapRemedy::CorrectFiles,
-            UnitGap::NestedInclude
-            | UnitGap::RepeatedGenerateLabel
-            | UnitGap::ExistingFile
-            | UnitGap::MergedTypes => GapRemedy::CorrectUnit,
-            UnitGap::UnreadTemplate | UnitGap::ChangedState | UnitGap::Limit(_) => GapRemedy::Plan,
-        }
-    }
-
-    fn find_endpoint_remedy(&self, gap: &Gap) -> GapRemedy {
-        if let Some(example) = self.find_scope_example(gap, "URL_OR_ID") {
-            return GapRemedy::SetEndpoint(example);
-        }
-        // A Terragrunt unit's provider block may be in a file that wasn't loaded.
-        let unit_gaps = self.stacks_in(gap).map(|stack| stack.unit.as_ref()?.gap);
-        match unit_gaps.collect::<Option<Vec<_>>>().as_deref() {
-            Some([first, ..]) => self.find_unit_remedy(gap, *first),
-            _ => GapRemedy::SetEndpointInProvider,
-        }
-    }
-
-    /// Builds an example `scopes` setting for the first stack in the gap whose missing key is
-    /// known.
-    fn find_scope_example(&self, gap: &Gap, placeholder: &'static str) -> Option<ScopeExample> {
-        self.stacks_in(gap).find_map(|stack| {
-            let key = stack
-                .outline
-                .coverage
-                .gaps
-                .get(&gap.reason)?
-                .causes
-                .first()?;
-            Some(ScopeExample::new(stack, key, placeholder))
-        })
-    }
-
-    fn stacks_in(&self, gap: &Gap) -> impl Iterator<Item = &LazyStack> {
-        gap.stacks
-            .iter()
-            .map(|id| &**self.snapshot.stacks.lazy(*id))
-    }
+/// Whether one of the stack's variable files or backend files couldn't be read.
+pub(super) fn has_unread_values(snapshot: &Snapshot, stack: &LazyStack) -> bool {
+    let files = snapshot.unread_paths.iter();
+    let mut files = files.filter(|(_, it)| it.content == UnreadContent::Values);
+    files.any(|(path, _)| {
+        let mut passed = stack.var_files.iter().flatten().chain(&stack.backend_files);
+        passed.any(|it| it == path)
+            || path.parent() == Some(&stack.directory) && is_loaded_automatically(path)
+    })
 }
 
 /// Whether the stack seems to use Terraform workspaces that haven't been listed in the settings.
@@ -216,12 +181,6 @@ fn lacks_workspaces(stack: &LazyStack) -> bool {
             .as_ref()
             .is_none_or(|it| !it.has_one_workspace())
         && names_workspace(stack)
-}
-
-fn has_variable(gap: &Gap) -> bool {
-    gap.main_causes
-        .iter()
-        .any(|cause| cause.starts_with("var."))
 }
 
 /// Finds the first of a stack's `var_files` that doesn't exist. One missing file makes all

@@ -3,13 +3,14 @@
 //! Many checks need state, and the way to obtain it varies: `refresh` fetches it from a known
 //! backend, `init` first discovers missing backend options, and `import-state` is the fallback when
 //! we can't locate the state ourselves. The [`Advisor`] picks one [`NextStep`] per stack, and
-//! combines them into advice for a summary.
+//! the easiest of them for a summary.
 //!
 //! A `GapRemedy` is the advice for resolving a [gap](gantrycd_analysis::Gap).
 
 use std::cell::OnceCell;
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::path::PathBuf;
 use std::time::SystemTime;
 
 use gantrycd_analysis::{Snapshot, find_state_gap};
@@ -28,8 +29,11 @@ use gantrycd_plan::LazyStack;
 
 use super::Proposal;
 use super::backend_example::{BackendExample, find_labels_in_use};
+use super::gap_remedies::has_unread_values;
 use super::generators::GeneratorSearch;
-use super::remedy::{Advice, GapRemedy, ScopeExample};
+use super::remedy::{
+    CORRECT_FILES, DELETE_COPY, GapRemedy, IMPORT_IF_DEPLOYED, RefreshScope, write_scope_example,
+};
 use super::scopes::ScopeEvidence;
 use crate::report::describe_gap;
 
@@ -66,8 +70,7 @@ pub struct Advisor<'a> {
     pub proposal: Option<Proposal>,
     /// The evidence for proposing scopes, which is read on first use. `None` in editors.
     pub(super) scope_evidence: Option<OnceCell<ScopeEvidence<'a>>>,
-    /// Whether `init` would add `var_files`, which is computed on first use. `None` in editors.
-    pub(super) has_variable_files: Option<OnceCell<bool>>,
+    proposed_var_files: OnceCell<BTreeSet<(PathBuf, PathBuf)>>,
     labels_in_use: OnceCell<HashSet<&'a str>>,
     generators: GeneratorSearch,
 }
@@ -78,7 +81,6 @@ impl<'a> Advisor<'a> {
             medium: Medium::Report,
             proposal: Proposal::if_helpful(snapshot),
             scope_evidence: Some(OnceCell::new()),
-            has_variable_files: Some(OnceCell::new()),
             ..Self::quick(
                 snapshot,
                 snapshot.merged_settings(&Settings::default()).states,
@@ -95,7 +97,7 @@ impl<'a> Advisor<'a> {
             medium: Medium::Editor,
             proposal: None,
             scope_evidence: None,
-            has_variable_files: None,
+            proposed_var_files: OnceCell::new(),
             labels_in_use: OnceCell::new(),
             generators: GeneratorSearch::default(),
         }
@@ -149,48 +151,57 @@ impl<'a> Advisor<'a> {
         Some(format!("there is no state for {stacks}: {advice}."))
     }
 
-    /// Combines the remedies for stacks without current state. Returns `None` if nothing that can
-    /// be done in this workspace would help.
-    pub(super) fn advise_on_states(&self, stacks: &[StackId]) -> Option<Advice> {
-        // `init` changes which stacks exist, so it has to come before any other step.
-        if let Some(proposal) = &self.proposal {
-            return Some(proposal.remedy().into());
-        }
-        let mut groups: BTreeMap<_, (GapRemedy, usize)> = BTreeMap::new();
-        for stack in stacks.iter().map(|it| self.snapshot.stacks.lazy(*it)) {
-            if let Some((order, remedy)) = self.find_state_remedy(stack) {
-                let (first, count) = groups.entry(order).or_insert((remedy.clone(), 0));
-                // A broader `refresh` also covers the other stacks in the group.
-                if remedy.refresh_scope() > first.refresh_scope() {
-                    *first = remedy;
-                }
-                *count += 1;
+    /// Returns the directories to which `init` would add `var_files`, paired with those files.
+    /// Finding out means reading all small files in the repository, so there are none in editors or
+    /// once `gantrycd.hcl` exists.
+    pub(super) fn proposed_var_files(&self) -> &BTreeSet<(PathBuf, PathBuf)> {
+        self.proposed_var_files.get_or_init(|| {
+            if self.medium == Medium::Editor || self.snapshot.workspace_file().is_some() {
+                return BTreeSet::new();
             }
-        }
-        Advice::for_groups(groups.into_values().collect())
-    }
-
-    /// Returns the remedy for one stack, preceded by a rank. Stacks of equal rank are grouped, and
-    /// lower ranks come first in the message.
-    fn find_state_remedy(&self, stack: &LazyStack) -> Option<(u8, GapRemedy)> {
-        Some(match self.next_step(stack) {
-            None if has_older_copy(stack) => (0, GapRemedy::RefreshChanged),
-            None | Some(NextStep::Init) => return None,
-            Some(NextStep::Refresh) => (0, GapRemedy::RefreshAll),
-            Some(NextStep::RefreshWorkspaces) => (0, GapRemedy::RefreshWorkspaces),
-            Some(NextStep::ImportGenerated(tool)) => (1, GapRemedy::ImportGenerated(tool)),
-            Some(NextStep::Import) => self.find_remedy_without_address(stack),
-            Some(NextStep::DeleteCopy) => (6, GapRemedy::DeleteCopy),
+            Proposal::new(self.snapshot).var_files
         })
     }
 
-    fn find_remedy_without_address(&self, stack: &LazyStack) -> (u8, GapRemedy) {
-        match self.find_backend_example(stack) {
-            Some(_) if self.has_unread_values(stack) => (2, GapRemedy::CorrectFiles),
-            Some(example) => (3, GapRemedy::DescribeBackend(example)),
-            None if stack.completeness.is_deployed() => (5, GapRemedy::Import),
-            None => (4, GapRemedy::ImportIfDeployed),
+    /// Returns the easiest step that supplies current state for some of `stacks`, or `None` if
+    /// nothing that can be done in this workspace would help.
+    pub(super) fn advise_on_states(&self, stacks: &[StackId]) -> Option<GapRemedy> {
+        // `init` changes which stacks exist, so it has to come before any other step.
+        if let Some(proposal) = &self.proposal {
+            return Some(proposal.remedy());
         }
+        let stacks = stacks.iter().map(|it| self.snapshot.stacks.lazy(*it));
+        let remedies = stacks.filter_map(|it| self.find_state_remedy(it));
+        // A broader `refresh` also covers the other stacks that need one.
+        let easiest = remedies.min_by_key(|(rank, it)| (*rank, Reverse(it.refresh_scope())));
+        easiest.map(|(_, remedy)| remedy)
+    }
+
+    /// Returns the remedy for one stack, preceded by a rank. Lower ranks are suggested first.
+    fn find_state_remedy(&self, stack: &LazyStack) -> Option<(u8, GapRemedy)> {
+        let refresh = |scope| Some((0, GapRemedy::Refresh(scope)));
+        let import = "import each stack's state with `gantrycd-ls import-state STACK FILE`, or \
+            check a plan with `--plan`";
+        let (rank, clause) = match self.next_step(stack) {
+            None if has_older_copy(stack) => return refresh(RefreshScope::Changed),
+            None | Some(NextStep::Init) => return None,
+            Some(NextStep::Refresh) => return refresh(RefreshScope::All),
+            Some(NextStep::RefreshWorkspaces) => return refresh(RefreshScope::AllWorkspaces),
+            Some(NextStep::ImportGenerated(tool)) => {
+                (1, format!("{tool} files aren't supported, so {import}"))
+            }
+            Some(NextStep::Import) => match self.find_backend_example(stack) {
+                Some(_) if has_unread_values(self.snapshot, stack) => (2, CORRECT_FILES.into()),
+                Some(example) => {
+                    let copy = "copy each stack's `-backend-config` options into gantrycd.hcl";
+                    (3, format!("{copy}: {example}"))
+                }
+                None if stack.completeness.is_deployed() => (4, import.into()),
+                None => (5, IMPORT_IF_DEPLOYED.into()),
+            },
+            Some(NextStep::DeleteCopy) => (6, DELETE_COPY.into()),
+        };
+        Some((rank, GapRemedy::Other(clause)))
     }
 
     /// Builds an example `backend_config` for the arguments that `stack` is missing. Returns `None`
@@ -217,7 +228,7 @@ impl<'a> Advisor<'a> {
 /// Suggests a `scopes` setting for a stack that shows no sign of being deployed, so that its
 /// predicted identities are fully checked. Returns `None` if the stack is deployed, or if none of
 /// its resources has a predictable ID.
-pub fn suggest_scope_for_undeployed_stack(stack: &StackInput) -> Option<ScopeExample> {
+pub fn suggest_scope_for_undeployed_stack(stack: &StackInput) -> Option<String> {
     if stack.completeness.is_deployed() {
         return None;
     }
@@ -230,7 +241,7 @@ pub fn suggest_scope_for_undeployed_stack(stack: &StackInput) -> Option<ScopeExa
         *mode == Mode::Managed && ResourceType::find(resource_type).has_predictable_id()
     })?;
     let key = ProviderRules::for_type(resource_type).scope_name();
-    Some(ScopeExample::new(stack, key, "ID"))
+    Some(write_scope_example(stack, key, "ID"))
 }
 
 fn has_older_copy(stack: &LazyStack) -> bool {
@@ -263,7 +274,13 @@ pub fn environment_advice<'a>(stacks: impl Iterator<Item = &'a LazyStack>) -> Op
     let entries: Vec<_> = entries
         .map(|(name, _)| format!("{name} = \"VALUE\""))
         .collect();
-    (!entries.is_empty()).then(|| GapRemedy::SetEnvironment(entries.join(", ")))
+    (!entries.is_empty()).then(|| {
+        GapRemedy::new(format!(
+            "add the environment variables that Terragrunt reads to gantrycd.hcl, using one \
+             environment's values: `environment = {{ {} }}`",
+            entries.join(", ")
+        ))
+    })
 }
 
 fn has_other_workspaces(stack: &StackInput, backend: &BackendConfig) -> bool {

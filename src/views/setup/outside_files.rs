@@ -81,7 +81,10 @@ impl OutsideFile {
     /// Returns the advice to show when no stack is known to use `file`, as an imperative clause.
     pub fn advice(self, file: &str) -> String {
         let list = |option, key| {
-            format!("if you pass {file} with `{option}`, add it to `{key}` in {WORKSPACE_FILE}")
+            format!(
+                "if you pass {file} with `{option}`, add `stack \"DIRECTORY\" {{ {key} = \
+                 [\"PATH\"] }}` to {WORKSPACE_FILE}, with a path relative to that directory"
+            )
         };
         match self {
             Self::Variables => list("-var-file", "var_files"),

@@ -7,14 +7,15 @@
 
 use std::cmp::Reverse;
 use std::fmt;
-use std::mem::{Discriminant, discriminant};
 
 use gantrycd_analysis::{Coverage, Gap};
 use gantrycd_base::text::escape_control_characters;
 use gantrycd_plan::GapReason;
 
 use super::coverage_report::describe_extent;
-use super::remedy::GapRemedy;
+use super::gap_remedies::find_remedy;
+use super::gap_table::SET_SCOPE;
+use super::remedy::{CHECK_PLAN, GapRemedy, IMPORT_IF_DEPLOYED, RefreshScope, SET_VARIABLES};
 use super::scope_blocks::propose_scope_blocks;
 use super::variable_block::propose_variable_block;
 use super::{Advisor, environment_advice};
@@ -32,9 +33,8 @@ pub struct Recommendation {
 struct SetupStep {
     /// What to do, as an imperative clause.
     advice: String,
-    /// The kind of remedy that `advice` came from, so that the coverage report can avoid repeating
-    /// it.
-    remedy: Option<Discriminant<GapRemedy>>,
+    /// The remedy that `advice` came from, so that the coverage report can avoid repeating it.
+    remedy: Option<GapRemedy>,
     /// The lines to paste into `gantrycd.hcl`.
     blocks: Vec<String>,
     /// The estimated number of resources that this step adds to the comparison.
@@ -45,11 +45,11 @@ struct SetupStep {
 }
 
 impl Recommendation {
-    pub(super) fn has_remedy(&self, remedy: Discriminant<GapRemedy>) -> bool {
+    pub(super) fn has_remedy(&self, remedy: &GapRemedy) -> bool {
         self.without_credentials
             .iter()
             .chain([&self.best])
-            .any(|step| step.remedy == Some(remedy))
+            .any(|step| step.remedy.as_ref() == Some(remedy))
     }
 
     /// Finds the setup step that adds the most resources to the comparison. Returns `None` if no
@@ -65,7 +65,7 @@ impl Recommendation {
             .filter_map(|gap| find_step(advisor, coverage, gap))
             .collect();
         let is_first_step = coverage.compared == 0;
-        let last_resort = Some(discriminant(&GapRemedy::ImportIfDeployed));
+        let last_resort = Some(GapRemedy::new(IMPORT_IF_DEPLOYED));
         // On a tie, prefer fetching state, because only state shows which objects really exist.
         steps.sort_by_key(|step| {
             Reverse((
@@ -77,12 +77,10 @@ impl Recommendation {
         let mut steps = steps.into_iter();
         let best = steps.next()?;
         let mut without_credentials = None;
-        let download = Some(discriminant(&GapRemedy::RefreshModules));
-        let is_download = |step: &SetupStep| step.remedy == download;
-        if best.needs_credentials && steps.as_slice().iter().any(is_download) {
+        if best.needs_credentials && steps.as_slice().iter().any(SetupStep::is_download) {
             // Without state, the resources in a missing module can't be counted, so offer the
             // download regardless of its estimated gain.
-            without_credentials = steps.find(is_download);
+            without_credentials = steps.find(SetupStep::is_download);
         } else if best.needs_credentials {
             // A Terragrunt unit often takes its scopes and variables from environment variables, so
             // suggest setting those first.
@@ -109,8 +107,7 @@ impl Recommendation {
     /// Returns the best step as a single clause, or `None` if it takes more room to explain.
     pub fn into_clause(self) -> Option<String> {
         // The summary above it only mentions missing state, so say what this step is for.
-        let is_download = self.best.remedy == Some(discriminant(&GapRemedy::RefreshModules));
-        let purpose = if is_download {
+        let purpose = if self.best.is_download() {
             " to download the missing modules"
         } else {
             ""
@@ -127,29 +124,28 @@ impl Recommendation {
 }
 
 fn find_step(advisor: &Advisor, coverage: &Coverage, gap: &Gap) -> Option<SetupStep> {
-    let advice = advisor.advise(gap)?;
+    let remedy = &find_remedy(advisor, gap).filter(|it| !it.is(CHECK_PLAN))?;
     let resources = gap.extent.resources;
-    let remedy = advice.largest();
-    Some(match remedy {
-        GapRemedy::Plan => return None,
+    Some(match gap.reason {
         // There is probably no state to import, so rank this below every other step.
-        GapRemedy::ImportIfDeployed => SetupStep::new(remedy, 0),
+        _ if remedy.is(IMPORT_IF_DEPLOYED) => SetupStep::new(remedy, 0),
         // The gain is zero: neither adding a stack without state nor dropping a deleted one
         // compares more resources.
-        GapRemedy::AddStacks | GapRemedy::NameOrExclude(_) | GapRemedy::DeleteCopy => {
+        GapReason::UnnamedStack | GapReason::StackOrModule | GapReason::NoConfiguration => {
             SetupStep::new(remedy, 0).about(gap)
         }
-        GapRemedy::SetEndpoint(_)
-        | GapRemedy::SetEndpointInProvider
-        | GapRemedy::CorrectSource
-        | GapRemedy::UpgradeState => SetupStep::new(remedy, resources).about(gap),
-        GapRemedy::SetScope(_) => match propose_scope_blocks(advisor.snapshot, gap) {
-            Some((blocks, gain)) => SetupStep::pasting(PASTE_SCOPES, blocks, gain),
-            // Pasting a block wouldn't help, for example because an existing block takes
-            // precedence.
-            None => SetupStep::new(&GapRemedy::SetScopeInProvider, 0),
-        },
-        GapRemedy::SetVariables => match propose_variable_block(advisor.snapshot, gap) {
+        GapReason::UnknownEndpoint | GapReason::ModuleNotFound | GapReason::LegacyProvider => {
+            SetupStep::new(remedy, resources).about(gap)
+        }
+        GapReason::UnknownScope if remedy.command().is_none() => {
+            match propose_scope_blocks(advisor.snapshot, gap) {
+                Some((blocks, gain)) => SetupStep::pasting(PASTE_SCOPES, blocks, gain),
+                // Pasting a block wouldn't help, for example because an existing block takes
+                // precedence.
+                None => SetupStep::new(&GapRemedy::new(SET_SCOPE), 0),
+            }
+        }
+        _ if remedy.is(SET_VARIABLES) => match propose_variable_block(advisor.snapshot, gap) {
             Some(block) => SetupStep::pasting(
                 PASTE_VARIABLES,
                 block.lines().map(str::to_owned).collect(),
@@ -157,7 +153,7 @@ fn find_step(advisor: &Advisor, coverage: &Coverage, gap: &Gap) -> Option<SetupS
             ),
             None => SetupStep::new(remedy, resources),
         },
-        _ if gap.reason.needs_state() || matches!(remedy, GapRemedy::RefreshWorkspaces) => {
+        _ if gap.reason.needs_state() || remedy.refresh_scope() > Some(RefreshScope::Modules) => {
             SetupStep {
                 needs_credentials: true,
                 ..SetupStep::new(remedy, count_state_gain(advisor, coverage, gap))
@@ -206,12 +202,16 @@ impl SetupStep {
     fn new(remedy: &GapRemedy, gain: usize) -> Self {
         Self {
             advice: remedy.to_string(),
-            remedy: Some(discriminant(remedy)),
+            remedy: Some(remedy.clone()),
             blocks: Vec::new(),
             gain,
             needs_context: false,
             needs_credentials: false,
         }
+    }
+
+    fn is_download(&self) -> bool {
+        self.remedy == Some(GapRemedy::Refresh(RefreshScope::Modules))
     }
 
     /// Describes the gap first, for advice that refers to its stacks or directories.

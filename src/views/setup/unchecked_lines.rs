@@ -1,40 +1,35 @@
 //! Lists the edits whose impact couldn't be determined. Without this list, a report with no
 //! findings would look like proof that the change is safe.
 //!
-//! The short form names the edits that may destroy something, as in "deletes `module.cdn` in `web`
-//! (no state)", and only counts the rest. The detailed form has a line for each kind of edit and
-//! cause, with its remedy.
+//! The short form only names the edits that may destroy something, as in "deletes `module.cdn` in
+//! `web` (no state)", and leaves the rest to the report's count. The detailed form has a line for
+//! each kind of edit and cause, with its remedy.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_analysis::{ChangeReach, EditEffect, EditObstacle, Gap, Snapshot};
+use gantrycd_analysis::{ChangeReach, EditEffect, EditObstacle, Gap, Snapshot, UncheckedEdit};
 use gantrycd_base::text::{
-    capitalize, count_noun, describe_stacks_up_to, join_briefly, join_first, join_with, quote,
+    capitalize, count_noun, describe_stacks, describe_stacks_up_to, join_briefly, join_with, quote,
     quote_briefly, shell_word,
 };
 use gantrycd_identity::{Address, ProviderRules};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::GapReason;
 
-use super::remedy::{Advice, GapRemedy};
+use super::gap_remedies::{find_remedy, locate_module};
+use super::gap_table::GapRow;
+use super::remedy::{ADD_VAR_FILES, CHECK_PLAN, SET_VARIABLES};
 use super::{Advisor, OutsideFile};
 use crate::report::Markup;
-
-/// The maximum number of edits or stacks to name in a line, unless the full list is requested.
-const MAX_NAMES: usize = 3;
 
 /// The maximum number of edits that get a line of their own in the short form.
 const MAX_LINES: usize = 10;
 
-const HINT: &str = "; see `--details`";
-
-const UNUSED_FILE: &str = "not linked to a stack";
-
 #[derive(Default)]
 pub struct UncheckedLines {
-    /// The short form, which starts with the most dangerous edit.
+    /// The short form, which starts with the most dangerous edit. It is empty if no edit is risky.
     pub summary: Vec<String>,
-    /// The remedy for the most dangerous edit, unless the change only has additions and updates.
+    /// The remedy for the most dangerous edit that has one.
     pub next_step: Option<String>,
     /// The detailed form, in which each line makes sense on its own.
     pub lines: Vec<String>,
@@ -42,129 +37,104 @@ pub struct UncheckedLines {
     pub edit_count: usize,
 }
 
-/// The edits that have the same effect and went unchecked for the same reason.
-#[derive(Default)]
-struct Group {
-    /// The edited blocks and files by name, each with the stacks it was edited in. The set is empty
-    /// for a file.
-    subjects: BTreeMap<String, BTreeSet<StackId>>,
-    /// The edited arguments that may force each resource's replacement.
-    arguments: BTreeMap<String, BTreeSet<Box<str>>>,
-    /// The stacks to which the remedy applies.
-    stacks: BTreeSet<StackId>,
+/// What the edits in a [`Group`] have in common. The most dangerous kind sorts first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Kind {
+    effect: EditEffect,
+    cause: Cause,
+    /// The reason as it is printed, in parentheses.
+    reason: String,
 }
 
+/// What the remedy for an unchecked edit depends on.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Cause {
     File(OutsideFile),
     Gap(GapReason),
-    GapElsewhere(GapReason),
-    UsesInState,
-    UnknownStateAddress,
-    SharedState,
-    ProviderTarget,
-    UnknownSetting,
-    NoCaller,
+    /// A cause that is always remedied by this clause.
+    Other(&'static str),
+}
+
+/// The edits that have the same effect and went unchecked for the same reason.
+#[derive(Default)]
+struct Group {
+    /// The edited blocks and files by name.
+    subjects: BTreeMap<String, Subject>,
+    /// The stacks to which the remedy applies.
+    stacks: BTreeSet<StackId>,
+}
+
+#[derive(Default)]
+struct Subject {
+    /// The stacks in which a block was edited. Empty for a file.
+    stacks: BTreeSet<StackId>,
+    /// The edited arguments that may force a resource's replacement.
+    arguments: BTreeSet<Box<str>>,
 }
 
 impl UncheckedLines {
-    pub fn new(
-        advisor: &Advisor,
-        review: &Snapshot,
-        change: &ChangeReach,
-        names_all: bool,
-    ) -> Self {
-        let groups = group_edits(review, change);
+    pub fn new(advisor: &Advisor, review: &Snapshot, change: &ChangeReach) -> Self {
         let mut unchecked = Self::default();
-        let mut edits = Vec::<Edit>::new();
-        let mut positions = BTreeMap::new();
         let mut seen = BTreeSet::new();
-        for ((effect, cause), group) in &groups {
-            let (reason, remedy) = cause.explain(advisor, review, group);
+        let mut counted = BTreeSet::new();
+        let groups = group_edits(review, change);
+        for (kind, group) in &groups {
+            let remedy = find_next_step(advisor, review, kind.cause, group);
             unchecked.lines.push(format!(
-                "Not checked ({reason}): {} {}{}. {}.",
-                name_effect(*effect).0,
-                group.name_edits(names_all),
-                describe_loss(*effect, group.subjects.len()),
-                capitalize(&remedy)
+                "Not checked ({}): {} {}{}. {}.",
+                kind.reason,
+                name_effect(kind.effect),
+                name_edits(&group.subjects),
+                describe_loss(kind.effect, group.subjects.len()),
+                capitalize(remedy.as_deref().unwrap_or("review the plan yourself"))
             ));
-            if is_dangerous(*effect) {
-                unchecked.next_step.get_or_insert(remedy);
-            }
-            for (subject, stacks) in &group.subjects {
+            unchecked.next_step = unchecked.next_step.or(remedy);
+            for (name, subject) in &group.subjects {
                 // In each stack, a block is only listed under its worst effect.
-                let others = stacks
-                    .iter()
-                    .filter(|stack| seen.insert((subject, **stack)));
-                let others: BTreeSet<_> = others.copied().collect();
-                if others.is_empty() && !stacks.is_empty() {
+                let stacks = subject.stacks.iter().filter(|it| seen.insert((name, **it)));
+                let stacks: Vec<_> = stacks.map(|it| Markup::Plain.stack(it.name())).collect();
+                if stacks.is_empty() && !subject.stacks.is_empty() {
                     continue;
                 }
-                let position = *positions.entry((subject, effect)).or_insert(edits.len());
-                match edits.get_mut(position) {
-                    Some(edit) => edit.stacks.extend(others),
-                    None => edits.push(Edit {
-                        effect: *effect,
-                        subject,
-                        stacks: others,
-                        arguments: group.arguments.get(subject),
-                        reason: cause
-                            .explain_briefly(*effect)
-                            .unwrap_or_else(|| reason.clone()),
-                    }),
+                counted.insert((name, kind.effect));
+                if kind.effect < EditEffect::Imports {
+                    let line = describe_edit(kind, name, &stacks, &subject.arguments);
+                    unchecked.summary.push(line);
                 }
             }
         }
-        unchecked.edit_count = edits.len();
-        unchecked.summary = summarize(&edits);
+        unchecked.edit_count = counted.len();
+        if unchecked.summary.len() > MAX_LINES {
+            let more = count_noun(unchecked.summary.len() - MAX_LINES, "more risky edit");
+            unchecked.summary.truncate(MAX_LINES);
+            unchecked
+                .summary
+                .push(format!("plus {more} (see `--details`)"));
+        }
         unchecked
     }
 }
 
-struct Edit<'a> {
-    effect: EditEffect,
-    subject: &'a str,
-    stacks: BTreeSet<StackId>,
-    arguments: Option<&'a BTreeSet<Box<str>>>,
-    reason: String,
-}
-
-/// Gives each dangerous edit a line, and counts the rest. `edits` must be sorted by effect.
-fn summarize(edits: &[Edit]) -> Vec<String> {
-    let describe = |edit: &Edit, hint: &str| {
-        let (verb, _) = name_effect(edit.effect);
-        let place = locate_briefly(&edit.stacks);
-        // The block itself may be untouched, so say what would replace it.
-        let is_replacement = matches!(
-            edit.effect,
-            EditEffect::Replaces | EditEffect::MayLoseData | EditEffect::MayReplace
-        );
-        let arguments = edit.arguments.filter(|it| is_replacement && !it.is_empty());
-        let cause = arguments.map(describe_replacement).unwrap_or_default();
-        let subject = quote(edit.subject);
-        let loss = describe_loss(edit.effect, 1);
-        format!(
-            "{verb} {subject}{place}{loss}{cause} ({}{hint})",
-            edit.reason
-        )
-    };
-    let dangerous = edits.partition_point(|it| is_dangerous(it.effect));
-    let (named, rest) = edits.split_at(dangerous.min(MAX_LINES));
-    let mut lines: Vec<_> = named.iter().map(|edit| describe(edit, "")).collect();
-    match rest {
-        [] => {}
-        [only] if named.is_empty() => lines.push(describe(only, HINT)),
-        // Counting them would take as much room, and leave it unclear which reason is whose.
-        [first, second] if named.is_empty() && first.reason != second.reason => {
-            lines.extend([describe(first, ""), describe(second, HINT)]);
-        }
-        _ if named.is_empty() => {
-            let reason = list_reasons(rest);
-            lines.push(format!("{} ({reason}{HINT})", count_edits(rest)));
-        }
-        _ => lines.push(format!("plus {} (see `--details`)", count_edits(rest))),
+fn describe_edit(
+    kind: &Kind,
+    name: &str,
+    stacks: &[String],
+    arguments: &BTreeSet<Box<str>>,
+) -> String {
+    let mut line = format!("{} {}", name_effect(kind.effect), quote(name));
+    if !stacks.is_empty() {
+        line += &format!(" in {}", join_briefly(stacks.len(), stacks));
     }
-    lines
+    line += describe_loss(kind.effect, 1);
+    // The block itself may be untouched, so say what would replace it.
+    let is_replacement = matches!(
+        kind.effect,
+        EditEffect::Replaces | EditEffect::MayLoseData | EditEffect::MayReplace
+    );
+    if is_replacement && !arguments.is_empty() {
+        line += &format!(", because of {}", quote_briefly(arguments.len(), arguments));
+    }
+    format!("{line} ({})", kind.reason)
 }
 
 /// Points out that a possible replacement would lose data, since no finding says so.
@@ -176,337 +146,181 @@ fn describe_loss(effect: EditEffect, block_count: usize) -> &'static str {
     }
 }
 
-fn describe_replacement(arguments: &BTreeSet<Box<str>>) -> String {
-    if arguments.contains("for_each") {
-        ", if its `for_each` keys change".to_owned()
-    } else if arguments.contains("ignore_changes") {
-        ", because `ignore_changes` covers less".to_owned()
-    } else if arguments.contains("count") {
-        ", if its `count` changes".to_owned()
-    } else {
-        format!(", because of {}", quote_briefly(arguments.len(), arguments))
-    }
-}
-
-/// Counts edits by effect, as in "2 updates and 1 addition in `web`".
-fn count_edits(edits: &[Edit]) -> String {
-    let (files, blocks): (Vec<_>, Vec<_>) = edits
-        .iter()
-        .partition(|it| it.stacks.is_empty() && !is_dangerous(it.effect));
-    let noun = |edit: &Edit| name_effect(edit.effect).1;
-    let by_effect = blocks.chunk_by(|a, b| noun(a) == noun(b));
-    let counts = by_effect.map(|it| count_noun(it.len(), noun(it[0])));
-    let stacks: BTreeSet<_> = blocks.iter().flat_map(|it| &it.stacks).copied().collect();
-    let has_one_place = files.is_empty() && stacks.len() == 1;
-    let place = has_one_place.then(|| locate_briefly(&stacks));
-    let files = (!files.is_empty()).then(|| count_noun(files.len(), "edited file"));
-    join_with("and", counts.chain(files)) + &place.unwrap_or_default()
-}
-
-fn list_reasons(edits: &[Edit]) -> String {
-    let reasons: BTreeSet<_> = edits.iter().map(|it| it.reason.as_str()).collect();
-    match Vec::from_iter(reasons)[..] {
-        [only] => only.to_owned(),
-        [first, second] => format!("{first}; {second}"),
-        _ => "several reasons".to_owned(),
-    }
-}
-
-fn is_dangerous(effect: EditEffect) -> bool {
-    effect < EditEffect::Changes
-}
-
-/// Returns the verb for naming an edit, and the noun for counting it.
-fn name_effect(effect: EditEffect) -> (&'static str, &'static str) {
+fn name_effect(effect: EditEffect) -> &'static str {
     match effect {
-        EditEffect::DeletesStack => ("deletes stack", "deletion"),
-        EditEffect::Deletes => ("deletes", "deletion"),
-        EditEffect::DeletesInstances => ("deletes instances of", "deletion"),
-        EditEffect::Replaces => ("replaces", "replacement"),
-        EditEffect::Renames => ("renames", "rename"),
-        EditEffect::MayDelete => ("may delete", "possible deletion"),
-        EditEffect::MayLoseData | EditEffect::MayReplace => ("may replace", "possible replacement"),
-        EditEffect::MayRelocate => ("changes", "backend or provider change"),
-        EditEffect::Imports => ("imports", "import"),
-        EditEffect::Changes => ("changes", "update"),
-        EditEffect::Adds => ("adds", "addition"),
+        EditEffect::DeletesStack => "deletes stack",
+        EditEffect::Deletes => "deletes",
+        EditEffect::DeletesInstances => "deletes instances of",
+        EditEffect::Replaces => "replaces",
+        EditEffect::Renames => "renames",
+        EditEffect::MayDelete => "may delete",
+        EditEffect::MayLoseData | EditEffect::MayReplace => "may replace",
+        EditEffect::MayRelocate | EditEffect::Changes => "changes",
+        EditEffect::Imports => "imports",
+        EditEffect::Reads => "reads",
+        EditEffect::Adds => "adds",
     }
 }
 
-fn group_edits(review: &Snapshot, change: &ChangeReach) -> BTreeMap<(EditEffect, Cause), Group> {
+/// Lists edits with their stacks, as in "`module.cdn` and `module.dns` in stack `web`".
+fn name_edits(subjects: &BTreeMap<String, Subject>) -> String {
+    let mut by_stacks = BTreeMap::<_, Vec<_>>::new();
+    for (name, subject) in subjects {
+        by_stacks
+            .entry(&subject.stacks)
+            .or_default()
+            .push(quote(name));
+    }
+    let parts = by_stacks.into_iter().map(|(stacks, names)| {
+        let names = join_with("and", names);
+        if stacks.is_empty() {
+            return names;
+        }
+        format!("{names} in {}", describe_stacks_up_to(usize::MAX, stacks))
+    });
+    parts.collect::<Vec<_>>().join("; ")
+}
+
+fn group_edits(review: &Snapshot, change: &ChangeReach) -> BTreeMap<Kind, Group> {
     let mut groups = BTreeMap::<_, Group>::new();
     for edit in &change.unchecked {
-        let own = edit.stack.as_slice();
-        let (cause, stacks) = match &edit.obstacle {
-            EditObstacle::Gap(gap) => (Cause::Gap(*gap), own),
-            EditObstacle::GapElsewhere(gap, others) => (Cause::GapElsewhere(*gap), &others[..]),
-            EditObstacle::UsesInState(stacks) => (Cause::UsesInState, &stacks[..]),
-            EditObstacle::UnknownStateAddress => (Cause::UnknownStateAddress, own),
-            EditObstacle::SharedState => (Cause::SharedState, own),
-            EditObstacle::ProviderTarget => (Cause::ProviderTarget, own),
-            EditObstacle::UnknownSetting => (Cause::UnknownSetting, own),
-            EditObstacle::NoCaller => (Cause::NoCaller, own),
-        };
-        let group = groups.entry((edit.effect, cause)).or_default();
-        group
-            .subjects
-            .entry(name_block(&edit.subject))
-            .or_default()
-            .extend(own);
-        let arguments = group
-            .arguments
-            .entry(name_block(&edit.subject))
-            .or_default();
-        arguments.extend(edit.arguments.iter().cloned());
-        group.stacks.extend(stacks);
+        let address = Address::parse(&edit.subject);
+        let group = groups.entry(classify(edit, address.as_ref())).or_default();
+        group.stacks.extend(match &edit.obstacle {
+            EditObstacle::GapElsewhere(_, others) | EditObstacle::UsesInState(others) => others,
+            _ => edit.stack.as_slice(),
+        });
+        // Drop the instance key, so that a block is listed only once.
+        let block = address.filter(|it| it.key.is_some());
+        let block = block.map(|it| Address { key: None, ..it }.to_string());
+        let name = block.unwrap_or_else(|| edit.subject.clone());
+        let subject = group.subjects.entry(name).or_default();
+        subject.stacks.extend(edit.stack);
+        subject.arguments.extend(edit.arguments.iter().cloned());
     }
     for path in &change.unassigned_files {
-        if let Some(kind) = OutsideFile::recognize(review, path)
+        if let Some(file) = OutsideFile::recognize(review, path)
             && let Some(revision) = &review.revision
             && revision.edits_code_in(path)
         {
-            let effect = match kind {
+            let effect = match file {
                 _ if revision.adds_file(path) => EditEffect::Adds,
                 OutsideFile::Backend => EditEffect::MayRelocate,
                 _ => EditEffect::Changes,
             };
-            let group = groups.entry((effect, Cause::File(kind))).or_default();
-            group
-                .subjects
-                .insert(review.relative(path).into(), BTreeSet::new());
+            let kind = Kind {
+                effect,
+                cause: Cause::File(file),
+                reason: "not linked to a stack".to_owned(),
+            };
+            let subjects = &mut groups.entry(kind).or_default().subjects;
+            subjects.insert(review.relative(path).into(), Subject::default());
         }
     }
     groups
 }
 
-/// Drops the instance key from a resource address, so that its block is listed only once.
-fn name_block(subject: &str) -> String {
-    match Address::parse(subject) {
-        Some(address) if address.key.is_some() => Address {
-            key: None,
-            ..address
+/// `address` is the edit's subject, if that is a resource.
+fn classify(edit: &UncheckedEdit, address: Option<&Address>) -> Kind {
+    let other = |reason: &str, remedy| (reason.to_owned(), Cause::Other(remedy));
+    let (reason, cause) = match &edit.obstacle {
+        EditObstacle::Gap(gap) => {
+            let rules = address.map(|it| ProviderRules::for_type(&it.resource_type));
+            let reason = match rules.filter(|_| *gap == GapReason::UnknownScope) {
+                Some(rules) => format!("unknown {}", rules.behavior.scope_noun()),
+                None => GapRow::of(*gap).phrase,
+            };
+            (reason, Cause::Gap(*gap))
         }
-        .to_string(),
-        _ => subject.to_owned(),
+        EditObstacle::GapElsewhere(gap, others) => {
+            let (phrase, others) = (GapRow::of(*gap).phrase, describe_stacks(others));
+            let reason = format!("{phrase} in {others}, which may use the same object");
+            (reason, Cause::Gap(*gap))
+        }
+        EditObstacle::UsesInState(_) => (
+            "stacks without state may also use it".to_owned(),
+            Cause::Gap(GapReason::NoState),
+        ),
+        EditObstacle::UnknownStateAddress => other(
+            "unresolved backend or remote state",
+            "run `gantrycd-ls status` to see which backend arguments or variables are missing",
+        ),
+        EditObstacle::SharedState => other(
+            "another stack has the same backend key",
+            "if each uses its own Terraform workspace, set `workspaces` in gantrycd.hcl",
+        ),
+        EditObstacle::ProviderTarget => {
+            other("the account, region or server may change", CHECK_PLAN)
+        }
+        EditObstacle::UnknownSetting => other(
+            "no rule for this setting",
+            "confirm that this stack, and each one that reads its state, can still plan after the \
+             apply",
+        ),
+        EditObstacle::NoCaller => other(
+            "no known stack uses the module",
+            "if the directory is a stack, add a `stack` block for it to gantrycd.hcl. If other \
+             repositories use it as a module, review those",
+        ),
+    };
+    Kind {
+        effect: edit.effect,
+        cause,
+        reason,
     }
 }
 
-impl Group {
-    fn advise(&self, advisor: &Advisor, reason: GapReason) -> String {
-        let snapshot = advisor.snapshot;
-        let stacks = self
-            .stacks
-            .iter()
-            .copied()
-            .filter(|it| snapshot.stacks.get_lazy(*it).is_some());
-        let gap = Gap::in_stacks(snapshot, reason, stacks.collect());
-        let variables: Vec<_> = gap
-            .main_causes
-            .iter()
-            .filter(|it| it.starts_with("var."))
-            .collect();
-        match advisor.advise(&gap).as_ref().map(Advice::largest) {
-            Some(remedy @ GapRemedy::SetVariables) if !variables.is_empty() => {
-                let names = variables.iter().map(quote);
-                format!(
-                    "to provide {}, {remedy}",
-                    join_first(MAX_NAMES, variables.len(), names)
-                )
-            }
-            Some(remedy @ GapRemedy::ListWorkspaces) => {
-                format!("to resolve the unknown values, {remedy}")
-            }
-            Some(remedy) => remedy.to_string(),
-            // The resource that needed the scope only exists in the base revision. Its state
-            // reveals the scope too, so advise fetching that.
-            None if reason == GapReason::UnknownScope => self.advise(advisor, GapReason::NoState),
-            None => "review the plan yourself".to_owned(),
+/// Returns what would get a group's edits checked, or `None` if nothing would.
+fn find_next_step(
+    advisor: &Advisor,
+    review: &Snapshot,
+    cause: Cause,
+    group: &Group,
+) -> Option<String> {
+    let snapshot = advisor.snapshot;
+    let reason = match cause {
+        Cause::Gap(reason) => reason,
+        Cause::Other(remedy) => return Some(remedy.to_owned()),
+        Cause::File(kind) => {
+            let file = group.subjects.keys().next()?;
+            let path = snapshot.root.join(file);
+            let is_proposed = kind == OutsideFile::Variables
+                && advisor.proposed_var_files().iter().any(|it| it.1 == path);
+            let advice = is_proposed.then(|| ADD_VAR_FILES.to_owned());
+            return advice.or_else(|| Some(kind.advice(&quote(file))));
         }
-    }
-
-    /// Returns what the edited resources' provider calls a scope, such as "account", if they agree.
-    fn find_scope_noun(&self) -> Option<&'static str> {
-        let mut nouns = self.subjects.keys().map(|subject| {
-            let resource_type = Address::parse(subject)?.resource_type;
-            Some(
-                ProviderRules::for_type(&resource_type)
-                    .behavior
-                    .scope_noun(),
-            )
-        });
-        let first = nouns.next()?;
-        first.filter(|_| nouns.all(|it| it == first))
-    }
-
-    fn list_providers(&self) -> BTreeSet<String> {
-        let addresses = self.subjects.keys().filter_map(|it| Address::parse(it));
-        let names = addresses.filter_map(|it| Some(it.resource_type.split_once('_')?.0.into()));
-        names.collect()
-    }
-
-    /// Lists the group's edits, as in "`module.cdn` and `module.dns` in stack `web`".
-    fn name_edits(&self, names_all: bool) -> String {
-        let count = self.subjects.len();
-        let shown = if names_all { usize::MAX } else { MAX_NAMES };
-        let places: BTreeSet<_> = self.subjects.values().collect();
-        if places.len() > 1 && count <= shown {
-            let names = self
-                .subjects
-                .iter()
-                .map(|(name, stacks)| quote(name) + &locate(stacks, shown));
-            return names.collect::<Vec<_>>().join("; ");
+    };
+    let stacks = group.stacks.iter().copied();
+    let stacks = stacks.filter(|it| snapshot.stacks.get_lazy(*it).is_some());
+    let gap = Gap::in_stacks(snapshot, reason, stacks.collect());
+    let remedy = match reason {
+        // The base revision may use a different version of the module, which `--since` downloads
+        // too.
+        GapReason::ModuleNotInstalled => {
+            let base = group.stacks.first().and_then(|it| review.base_of(*it));
+            let since = shell_word(base.unwrap_or("HEAD"));
+            return Some(format!(
+                "run `gantrycd-ls refresh --modules --since {since}`"
+            ));
         }
-        let names = join_first(shown, count, self.subjects.keys().map(quote));
-        names + &locate(&places.into_iter().flatten().copied().collect(), shown)
-    }
-}
-
-fn locate(stacks: &BTreeSet<StackId>, shown: usize) -> String {
-    if stacks.is_empty() {
-        return String::new();
-    }
-    format!(" in {}", describe_stacks_up_to(shown, stacks))
-}
-
-fn locate_briefly(stacks: &BTreeSet<StackId>) -> String {
-    if stacks.is_empty() {
-        return String::new();
-    }
-    let names = stacks.iter().map(|it| Markup::Plain.stack(it.name()));
-    format!(" in {}", join_briefly(stacks.len(), names))
-}
-
-impl Cause {
-    /// Returns the reason to print in the short form, if it differs from the detailed one.
-    fn explain_briefly(self, effect: EditEffect) -> Option<String> {
-        match self {
-            Self::GapElsewhere(gap) if effect == EditEffect::Adds => Some(format!(
-                "possible conflict with another stack: {}",
-                name_gap(gap)
-            )),
-            Self::GapElsewhere(gap) => {
-                Some(format!("another stack may use it too: {}", name_gap(gap)))
-            }
-            Self::Gap(GapReason::NoRule) => Some("unsupported resource type".to_owned()),
-            // Otherwise, it would seem that the edited argument is the unknown one.
-            Self::Gap(GapReason::UnknownValue) if is_dangerous(effect) => {
-                Some("the resource has unknown values".to_owned())
-            }
-            _ => None,
+        // The module's call may only exist in the base revision.
+        GapReason::ModuleNotFound => {
+            let current = gap.stacks.iter().map(|it| snapshot.stacks.lazy(*it));
+            let old =
+                (gap.stacks.iter()).filter_map(|it| review.revision.as_ref()?.find_edited(*it));
+            locate_module(snapshot, current.chain(old).map(|it| &**it))
         }
-    }
-
-    /// Returns the reason and the remedy to print for the edits in `group`.
-    fn explain(self, advisor: &Advisor, review: &Snapshot, group: &Group) -> (String, String) {
-        let advise = |reason| group.advise(advisor, reason);
-        let (reason, remedy) = match self {
-            Self::File(OutsideFile::Variables) if advisor.finds_variable_files() => {
-                (UNUSED_FILE, GapRemedy::AddVariableFiles.to_string())
-            }
-            Self::File(kind) => {
-                let file = group.subjects.keys().next().map(quote);
-                (UNUSED_FILE, kind.advice(&file.unwrap_or_default()))
-            }
-            // The base revision may use a different version of the module, which `--since`
-            // downloads too.
-            Self::Gap(gap @ GapReason::ModuleNotInstalled) => {
-                let base = group.stacks.first().and_then(|it| review.base_of(*it));
-                let since = shell_word(base.unwrap_or("HEAD"));
-                (
-                    name_gap(gap),
-                    format!("run `gantrycd-ls refresh --modules --since {since}`"),
-                )
-            }
-            Self::Gap(gap @ GapReason::UnknownScope) => {
-                let reason = group
-                    .find_scope_noun()
-                    .map(|noun| format!("unknown {noun}"));
-                return (reason.unwrap_or(name_gap(gap).to_owned()), advise(gap));
-            }
-            Self::Gap(gap @ GapReason::UnsupportedProvider) => {
-                let names = group.list_providers();
-                let names = quote_briefly(names.len(), &names);
-                let reason = format!("{} {names}", name_gap(gap));
-                return (reason.trim_end().to_owned(), advise(gap));
-            }
-            Self::Gap(gap) => (name_gap(gap), advise(gap)),
-            Self::GapElsewhere(gap) => {
-                let reason = format!(
-                    "{}{}, which may use the same object",
-                    name_gap(gap),
-                    locate(&group.stacks, MAX_NAMES)
-                );
-                return (reason, advise(gap));
-            }
-            Self::UsesInState => (
-                "stacks without state may also use it",
-                advise(GapReason::NoState),
-            ),
-            Self::UnknownStateAddress => (
-                "unresolved backend or remote state",
-                "run `gantrycd-ls status` to see which backend arguments or variables are \
-                 missing"
-                    .to_owned(),
-            ),
-            Self::SharedState => (
-                "another stack has the same backend key",
-                "if each uses its own Terraform workspace, set `workspaces` in gantrycd.hcl"
-                    .to_owned(),
-            ),
-            Self::ProviderTarget => (
-                "the account, region or server may change",
-                GapRemedy::Plan.to_string(),
-            ),
-            Self::UnknownSetting => (
-                "no rule for this setting",
-                "confirm that this stack, and each one that reads its state, can still plan after \
-                 the apply"
-                    .to_owned(),
-            ),
-            Self::NoCaller => (
-                "no known stack uses the module",
-                "if the directory is a stack, add a `stack` block for it to gantrycd.hcl. If other \
-                 repositories use it as a module, review those"
-                    .to_owned(),
-            ),
-        };
-        (reason.to_owned(), remedy)
-    }
-}
-
-pub(super) fn name_gap(reason: GapReason) -> &'static str {
-    match reason {
-        GapReason::NoState | GapReason::DeletedStack => "no state",
-        GapReason::OldState
-        | GapReason::UnknownUses
-        | GapReason::UnknownReplacements
-        | GapReason::LegacyProvider => "outdated state",
-        GapReason::ModuleNotInstalled | GapReason::ModuleInDownload => "module not downloaded",
-        GapReason::ModuleNotFound => "module not found",
-        GapReason::UnitFiles(_) | GapReason::UnreadUnits => "Terragrunt unit not fully read",
-        GapReason::NoConfiguration => "missing configuration",
-        GapReason::EmptySubmodule => "empty submodule",
-        GapReason::SparseCheckout => "sparse checkout",
-        GapReason::EncryptedFile => "encrypted file",
-        GapReason::UnreadableFile | GapReason::UnreadableValues | GapReason::UnreadFormat => {
-            "invalid or unreadable file"
+        // Likewise for the resource that needed the scope. Its state reveals the scope too.
+        GapReason::UnknownScope if gap.extent.causes.is_empty() => {
+            advisor.advise_on_states(&gap.stacks)?
         }
-        GapReason::UnnamedStack | GapReason::StackOrModule => "not a known stack",
-        GapReason::UnknownScope | GapReason::UnknownScopeWithoutKey => {
-            "unknown account, project or subscription"
-        }
-        GapReason::UnknownRegion => "unknown region",
-        GapReason::UnknownZone => "unknown zone",
-        GapReason::UnknownEndpoint => "unknown cluster or server",
-        GapReason::UnknownValue
-        | GapReason::UnknownRead
-        | GapReason::UnknownId
-        | GapReason::HiddenParent => "unknown value",
-        GapReason::UnconfirmedDefault => "variable values not provided",
-        GapReason::InvalidTag => "invalid gantrycd tag",
-        GapReason::UnsupportedProvider => "unsupported provider",
-        GapReason::NoRule => "no rule for the resource type",
-        GapReason::Limit => "analysis limit reached",
-        GapReason::MayReplace | GapReason::UnconfirmedImport => "only a plan can tell",
-    }
+        _ => find_remedy(advisor, &gap)?,
+    };
+    let variables = gap.main_causes.iter().filter(|it| it.starts_with("var."));
+    let count = variables.clone().count();
+    Some(if remedy.is(SET_VARIABLES) && count > 0 {
+        format!("to provide {}, {remedy}", quote_briefly(count, variables))
+    } else {
+        remedy.to_string()
+    })
 }

@@ -475,10 +475,7 @@ fn require_states_suggests_refresh_or_import_state_depending_on_the_backend() {
 fn check_summary_counts_resources_with_an_invalid_gantrycd_tag_and_omits_those_that_opt_out() {
     // Each case is a tag on a VPC, and part of the summary. A realm may not contain a space.
     for (tag, expected) in [
-        (
-            &*format!(r#"{REALM_TAG} = "a b""#),
-            "1 resource has an invalid gantrycd tag",
-        ),
+        (&*format!(r#"{REALM_TAG} = "a b""#), "Invalid gantrycd tag"),
         // A VPC that opts out is left out of the total, so only the bucket remains.
         (
             r#""gantrycd:resource-identity" = "null""#,

@@ -73,9 +73,9 @@ fn gap_reasons(workspace: &Example) -> Vec<String> {
 fn all_commands_and_formats_agree_on_which_resources_could_not_be_checked() {
     let workspace = fresh_clone();
     let output = |arguments: &[&str]| run(workspace.root(), arguments);
-    let modules_gap = "2 resources are in 2 modules that are not installed (stacks `a` and `b`): run \
-        `gantrycd-ls refresh --modules`";
-    let states_gap = "Stacks `a` and `b` have no state, so some resources may have been missed: run \
+    let modules_gap = "Module not downloaded (stacks `a` and `b`), so at least 2 resources weren't \
+        compared: run `gantrycd-ls refresh --modules`";
+    let states_gap = "No state (stacks `a` and `b`), so findings may be missing: run \
         `gantrycd-ls refresh --all`";
     let details = output(&["check", "--details"]).out;
     assert!(
@@ -113,7 +113,7 @@ fn all_commands_and_formats_agree_on_which_resources_could_not_be_checked() {
     assert!(
         output(&["explain", "b"])
             .out
-            .contains("1 resource is in 1 module that is not installed")
+            .contains("so at least 1 resource wasn't compared")
     );
     assert_eq!(
         output(&["explain", "b/module.x"]).err,
@@ -363,8 +363,7 @@ fn files_in_unsupported_formats_are_reported_as_not_read() {
     workspace.write("main.tfdeploy.hcl", "deployment \"prod\" {}\n");
     workspace.write("a/inputs.tm.hcl", "input \"vpc_id\" {}\n");
     assert_eq!(gap_reasons(&workspace), ["unread-format"]);
-    let gap = "More resources may be in files that gantrycd-ls does not read (Terraform Stacks and \
-               `input` blocks of Terramate)";
+    let gap = "Unsupported file format (Terraform Stacks and `input` blocks of Terramate)";
     assert!(run(workspace.root(), &["status"]).err.contains(gap));
     // The workspace has only a module, and `--require-states` fails if there is no stack at all.
     let checked = run(

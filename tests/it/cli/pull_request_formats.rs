@@ -87,12 +87,7 @@ fn markdown_without_state_says_that_not_everything_was_compared() {
     let markdown = check(&Example::with_backend_file(), "markdown");
     let headline = "## gantrycd-ls: no findings, but not everything was compared\n";
     assert!(markdown.starts_with(headline), "{markdown}");
-    assert!(
-        markdown.contains(
-            "- At least 1 resource needs state to be compared, and there is no state for 1 stack"
-        ),
-        "{markdown}"
-    );
+    assert!(markdown.contains("- No state (stack "), "{markdown}");
 }
 
 #[test]

@@ -3,7 +3,7 @@
 //!
 //! The only test, at the end of the file, runs the five `fix_…` functions. Each of their scenarios
 //! opens a project with a gap, and has a simulated [`User`] follow the advice, which must shrink
-//! the gap. The test then verifies that no remedy in the source code was left out.
+//! the gap. The test then verifies that no remedy in the table of reasons was left out.
 //!
 //! In the strings below, `#- PATH` starts a new file. It can directly follow a placeholder, as in
 //! `{BUCKET}#- b/main.tf`, because those values end with a newline. `user.import` caches state for
@@ -278,7 +278,7 @@ fn fix_missing_state(user: &mut User) {
     // Declaring the account is enough for the queue, but the VPC still needs state.
     user.open(&format!("#- a/main.tf\n{AWS_REGION}{QUEUE}{network}"));
     user.paste_settings(r#"stack "a""#);
-    user.follow("): import each stack's state", |user, _| {
+    user.follow(": import each stack's state", |user, _| {
         user.import("a", &logs_state())
     });
 
@@ -289,21 +289,16 @@ fn fix_missing_state(user: &mut User) {
     user.shell(&format!("{COMMIT}; git rm -qr a; {COMMIT}"));
     user.options = "--since HEAD~1";
     user.follow("check out the older revision", |user, message| {
-        let refresh = find_code_span(message, "gantrycd-ls refresh");
+        let refresh = find_code_span(message, "refresh");
         user.shell(&format!(
-            "git checkout -q HEAD~1; {refresh}; git checkout -q -"
+            "git checkout -q HEAD~1; gantrycd-ls {refresh}; git checkout -q -"
         ));
     });
 
-    // Stacks that need different remedies each get their own, in one message.
+    // If stacks need different remedies, they are suggested one after the other.
     user.open_stack(&format!("{BUCKET}#- b/main.tf\n{AWS_REGION}{QUEUE}"));
-    user.follow(
-        "for 1 stack, run `gantrycd-ls refresh --all`; for 1 stack, ",
-        |user, _| {
-            user.run_command("gantrycd-ls refresh --all");
-            user.paste_settings(r#"stack "b""#);
-        },
-    );
+    user.run_command("gantrycd-ls refresh --all");
+    user.paste_settings(r#"stack "b""#);
 }
 
 /// Follows the remedies for modules and files that are missing, unreadable or not part of a stack.
@@ -322,7 +317,7 @@ fn fix_missing_files(user: &mut User) {
         module "logs" {{ source = "./.terraform/modules/lib/bucket" }}
     "#});
     user.run_command("gantrycd-ls refresh --modules");
-    user.follow("`terraform get` in each stack's directory", |user, _| {
+    user.follow("`terraform get`", |user, _| {
         user.shell("cd a; terraform get || terraform get");
     });
 
@@ -332,6 +327,21 @@ fn fix_missing_files(user: &mut User) {
     user.follow_by_writing(
         "verify the module's `source`",
         &format!("#- a/main.tf\n{}", call("../m")),
+    );
+
+    // A local module is outside the workspace, which its parent directory contains.
+    user.open(&format!(
+        "#- m/main.tf\n{BUCKET}#- shop/a/main.tf\n{}{}",
+        user.bucket.backend("a"),
+        call("../../m")
+    ));
+    user.shell(&format!("cd shop; {COMMIT}"));
+    let status = user.shell("cd shop; gantrycd-ls status 2>&1");
+    assert!(status.contains("run `check` in `..`"), "{status}");
+    assert!(
+        user.gaps()
+            .iter()
+            .all(|it| it["reason"] != "module-not-found")
     );
 
     // A file has a syntax error.
@@ -354,8 +364,9 @@ fn fix_missing_files(user: &mut User) {
         variable "name" {{}}
         {QUEUE}"#});
     user.follow("if you apply one", |user, message| {
+        let block = find_code_span(message, "stack ");
         user.files
-            .write("gantrycd.hcl", find_code_span(message, r#"stack "b""#));
+            .write("gantrycd.hcl", block.replace("DIRECTORY", "b"));
     });
 
     // Simulate `git-crypt unlock`, which replaces the file with its plain text.
@@ -402,7 +413,10 @@ fn fix_terragrunt_units(user: &mut User) {
             }
         "#},
     );
-    user.paste_settings("harmless_hooks");
+    user.follow_by_writing(
+        "`harmless_hooks`",
+        "#- gantrycd.hcl\nharmless_hooks = [\"lint\"]\n",
+    );
 
     // Only running a command would reveal the download directory.
     let source = "terraform { source = \"git::file:///absent?ref=v1\" }\n";
@@ -527,7 +541,7 @@ fn fix_unknown_values(user: &mut User) {
     let settings = "#- gantrycd.hcl\nvariables = { v = \"eu-west-1\" }\n";
     let provider = AWS_ACCOUNT.replace("\"eu-west-1\"", "var.v");
     user.open_stack(&format!("variable \"v\" {{}}\n{provider}{QUEUE}"));
-    user.follow_by_writing("unknown values (var.v): set", settings);
+    user.follow_by_writing("set `var_files` or `variables`", settings);
 
     // The value is in a variable file that Terraform doesn't load by itself, which
     // `gantrycd-ls init` adds to a new `gantrycd.hcl`.
@@ -561,12 +575,12 @@ fn fix_unknown_values(user: &mut User) {
         variable "v" {{ default = "eu-west-1" }}
         variable "other" {{ default = 1 }}
         {provider}{QUEUE}"#});
-    user.follow_by_writing("may override (var.v): set", settings);
+    user.follow_by_writing("may be overridden (var.v)", settings);
 
     // The bucket's name is `uuid()`, which can't be evaluated, but a saved plan shows it.
     user.open_stack(&BUCKET.replace("\"logs\"", "uuid()"));
     user.import("a", &logs_state());
-    user.follow("(stack `a`): check a saved plan", |user, _| {
+    user.follow(": check a saved plan", |user, _| {
         let values = json!({ "arn": "arn:aws:s3:::logs", "bucket": "logs" });
         let resource = json!({
             "address": "aws_s3_bucket.b", "mode": "managed", "type": "aws_s3_bucket", "name": "b",
@@ -647,31 +661,27 @@ fn fix_unknown_values(user: &mut User) {
         &reader,
     );
     user.follow_by_writing(
-        "review how the output is used",
+        "Unknown use of a changing output",
         "#- b/terraform.tfvars\nv = \"kept\"\n",
     );
 }
 
-/// Extracts the text of each `GapRemedy` variant from its source file, as a pattern that matches
-/// the end of a gap's message.
-fn read_remedies() -> Vec<Regex> {
-    let source = include_str!("../../../src/views/setup/remedy.rs");
-    // These match an `#[error("…")]` attribute, a `\` that continues its string on the next line,
-    // and a placeholder such as `{0}`.
-    let [attribute, line_break, placeholder] =
-        [r#"#\[error\(\s*"([^"]*)"\s*\)\]"#, r"\\\n\s*", r"\{\d\}"]
-            .map(|pattern| Regex::new(pattern).unwrap());
-    let remedies = Vec::from_iter(attribute.captures_iter(source).map(|found| {
-        let text = line_break.replace_all(&found[1], "");
-        let parts = Vec::from_iter(
-            placeholder
-                .split(&text)
-                .map(|part| regex::escape(&part.replace("{{", "{").replace("}}", "}"))),
-        );
-        Regex::new(&format!(": {}$", parts.join(".+"))).unwrap()
-    }));
-    // No variant may be missed by the pattern.
-    assert_eq!(remedies.len(), source.matches("#[error").count());
+/// Extracts the text of each remedy that is a constant, as in `const NAME: &str = "…";`.
+fn read_remedies() -> Vec<String> {
+    let sources = [
+        include_str!("../../../src/views/setup/gap_table.rs"),
+        include_str!("../../../src/views/setup/remedy.rs"),
+    ];
+    let source = sources.concat();
+    // The second pattern matches a `\` that continues a string on the next line.
+    let [constant, line_break] =
+        [r#"(?s): &str =\s*"(.*?)";"#, r"\\\n\s*"].map(|pattern| Regex::new(pattern).unwrap());
+    let remedies = Vec::from_iter(
+        (constant.captures_iter(&source))
+            .map(|found| line_break.replace_all(&found[1], "").replace("\\\"", "\"")),
+    );
+    // No constant may be missed by the pattern.
+    assert_eq!(remedies.len(), source.matches("const ").count());
     remedies
 }
 
@@ -696,6 +706,6 @@ fn following_the_advice_in_the_check_summary_reduces_what_is_left_unchecked() {
     let results = threads.map(|thread| thread.join());
     let followed = Vec::from_iter(results.into_iter().flat_map(Result::unwrap));
     let mut untested = read_remedies();
-    untested.retain(|remedy| !followed.iter().any(|message| remedy.is_match(message)));
+    untested.retain(|remedy| !followed.iter().any(|message| message.ends_with(remedy)));
     assert!(untested.is_empty(), "no case follows {untested:#?}");
 }

@@ -86,7 +86,7 @@ fn status_notification_reports_the_number_of_stacks_and_findings() {
     let gaps = status["coverage"]["gaps"].take();
     assert_eq!(
         gaps[0],
-        "3 resources have an invalid gantrycd tag (stack `emulators/bob`)"
+        "Invalid gantrycd tag (stack `emulators/bob`), so 3 resources weren't compared"
     );
     assert_eq!(
         status,

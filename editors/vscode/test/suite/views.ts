@@ -113,7 +113,7 @@ export const views: Test[] = [
       const [lists, coverage] = (await formatTree(2)).split('Compared ');
       assert.match(
         coverage ?? '',
-        /^45 of 5\d resources\n(.*\n)* {2}3 resources have an invalid gantrycd tag \(stack `emulators\/bob`\)/,
+        /^45 of 5\d resources\n(.*\n)* {2}Invalid gantrycd tag \(stack `emulators\/bob`\), so 3 resources/,
       );
       assert.equal(
         lists,

@@ -60,6 +60,8 @@ pub enum EditEffect {
     MayReplace,
     Imports,
     Changes,
+    /// The stack starts reading an output of another state.
+    Reads,
     Adds,
 }
 
@@ -184,7 +186,7 @@ impl EditAudit<'_> {
             let subject = format!("outputs.{name}");
             add(
                 subject,
-                EditEffect::Changes,
+                EditEffect::Reads,
                 Some(EditObstacle::UnknownStateAddress),
             );
         }

@@ -76,6 +76,11 @@ impl Revision {
         self.deleted.get(&id)
     }
 
+    /// Returns the base version of a current stack whose configuration or variables have changed.
+    pub fn find_edited(&self, id: StackId) -> Option<&Arc<LazyStack>> {
+        self.edited.get(&id)
+    }
+
     /// Whether the change adds a stack, or edits its configuration or variables.
     pub fn edits(&self, stack: StackId) -> bool {
         self.edited.contains_key(&stack) || self.added_stacks.contains(&stack)

@@ -149,44 +149,6 @@ impl GapReason {
                 | Self::UnitFiles(_)
         )
     }
-
-    /// The reason's name in JSON output. These names are a stable interface and must not change.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::NoState => "no-state",
-            Self::OldState => "old-state",
-            Self::UnknownUses => "unknown-uses",
-            Self::UnknownReplacements => "unknown-replacements",
-            Self::NoConfiguration => "no-configuration",
-            Self::ModuleNotInstalled => "module-not-installed",
-            Self::ModuleNotFound | Self::ModuleInDownload => "module-not-found",
-            Self::UnreadableFile | Self::UnreadableValues => "unreadable-file",
-            Self::EncryptedFile => "encrypted-file",
-            Self::UnitFiles(_) => "unknown-unit-files",
-            Self::UnreadUnits => "unread-units",
-            Self::UnnamedStack | Self::StackOrModule => "possible-stack",
-            Self::EmptySubmodule => "empty-submodule",
-            Self::SparseCheckout => "sparse-checkout",
-            Self::UnreadFormat => "unread-format",
-            Self::UnknownScope
-            | Self::UnknownScopeWithoutKey
-            | Self::UnknownRegion
-            | Self::UnknownZone
-            | Self::UnknownEndpoint => "unknown-scope",
-            Self::UnknownValue | Self::UnconfirmedDefault => "unknown-value",
-            Self::MayReplace => "may-replace",
-            Self::UnconfirmedImport => "unconfirmed-import",
-            Self::UnknownRead => "unknown-read",
-            // Both mean that a block may depend on a removed object, and only their remedies
-            // differ.
-            Self::UnknownId | Self::HiddenParent => "unknown-id",
-            Self::DeletedStack => "deleted-stack",
-            Self::InvalidTag => "invalid-tag",
-            Self::UnsupportedProvider | Self::LegacyProvider => "unsupported-provider",
-            Self::NoRule => "no-rule",
-            Self::Limit => "analysis-limit",
-        }
-    }
 }
 
 impl From<UnitGap> for GapReason {

@@ -55,9 +55,6 @@ pub struct StackCoverage {
 pub struct GapExtent {
     /// The number of resource instances. A module whose resources are unknown is counted as one.
     pub resources: usize,
-    /// The number of modules that couldn't be loaded, including the root modules of Terragrunt
-    /// units.
-    pub modules: usize,
     /// The variables, files, providers, scopes or resource types responsible for the gap.
     pub causes: BTreeSet<Box<str>>,
 }
@@ -199,14 +196,12 @@ impl StackCoverage {
         if let Some(gap) = stack.unit.as_ref().and_then(|unit| unit.gap) {
             let has_resources = self.compared > 0 || !tree.root_module().resources().is_empty();
             let gap = self.gap(gap.into());
-            gap.modules += 1;
             gap.resources = gap.resources.max(usize::from(!has_resources));
         }
         for (id, node) in tree.current_nodes() {
             for call in node.module.calls.names().map(|name| (id, name)) {
                 if let Some(uncertainty) = Uncertainty::for_call(stack, id, call.1) {
                     let gap = self.gap(uncertainty.gap());
-                    gap.modules += 1;
                     gap.resources += usize::from(!calls_with_rows.contains(&call));
                 }
             }

@@ -120,9 +120,10 @@ fn report_names_unchecked_deletions_and_replacements_but_only_counts_other_unche
             "deletes `module.gone`",
             "may delete `module.counted`",
             "may replace `aws_sqs_queue.y`",
-            "plus 3 updates and 2 additions",
         ]
     );
+    let report = repository.run("check --since=HEAD").out;
+    assert!(report.contains(" 9 edits not checked.\n"), "{report}");
 
     repository.write(
         "a/main.tf",
@@ -131,7 +132,7 @@ fn report_names_unchecked_deletions_and_replacements_but_only_counts_other_unche
     repository.commit();
     // Only the first 10 of the 13 deletions are listed by name.
     repository.write("a/main.tf", variable);
-    assert_eq!(list()[10..], ["plus 3 deletions"]);
+    assert_eq!(list()[10..], ["plus 3 more risky edits (see `--details`)"]);
 }
 
 #[test]
@@ -156,16 +157,77 @@ fn removing_a_for_each_key_is_not_described_as_deleting_the_whole_resource() {
 }
 
 #[test]
-fn backend_config_file_of_no_known_stack_gets_setup_advice_when_edited_but_not_when_added() {
+fn backend_config_file_of_no_known_stack_is_named_when_edited_but_only_counted_when_added() {
     let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     let report = || repository.run("check --since=HEAD").out;
     // No `gantrycd.hcl` says which stack uses this file, so its effect is unknown.
     repository.write("a/env/backend.tfvars", "key = \"one\"\n");
-    assert_contains_but_not(&report(), "adds `a/env/backend.tfvars`", "Next step");
+    assert_contains_but_not(&report(), "1 edit not checked", "Not checked");
 
     repository.commit();
     repository.write("a/env/backend.tfvars", "key = \"two\"\n");
-    assert_contains_but_not(&report(), "Next step", "adds");
+    assert_contains_but_not(&report(), "changes `a/env/backend.tfvars`", "adds");
+}
+
+#[test]
+fn following_the_next_step_for_an_unlinked_variable_file_gets_its_edit_checked() {
+    let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
+    // `init` can assign a lone `common.tfvars`, but not one of two files for environments.
+    for (files, step) in [
+        (&["a/common.tfvars"][..], "run `gantrycd-ls init`"),
+        (
+            &["a/dev.tfvars", "a/prod.tfvars"],
+            "if you pass `a/dev.tfvars`",
+        ),
+    ] {
+        let repository = Repository::new(&[("a", &topic), ("b", TOPIC_LOOKUP)]);
+        for file in files {
+            repository.write(file, "name = \"sales\"\n");
+        }
+        repository.commit();
+        repository.edit(files[0], "sales", "orders");
+        let report = repository.run("check --since=HEAD").out;
+        assert_contains_but_not(&report, &format!("Next step: {step}"), "Not checked");
+
+        if files.len() == 1 {
+            repository.run("init");
+        } else {
+            let settings = r#"stack "a" { var_files = ["dev.tfvars"] }"#;
+            repository.write("gantrycd.hcl", settings);
+        }
+        let report = repository.run("check --since=HEAD").out;
+        assert_contains_but_not(&report, "breaks-reader", "not linked");
+    }
+}
+
+#[test]
+fn missing_module_is_only_blamed_on_the_submodule_that_contains_it() {
+    let call = |source| format!("module \"m\" {{ source = \"{source}\" }}\n");
+    for (source, step) in [
+        ("../library/net", "run `git submodule update --init`"),
+        ("../../templates/net", "verify the module's `source`"),
+    ] {
+        let repository = Repository::new(&[("a", &call(source)), ("b", TOPIC_LOOKUP)]);
+        repository.write(".gitmodules", "[submodule \"library\"]\n\tpath = library\n");
+        repository.commit();
+        std::fs::create_dir(repository.path("library")).unwrap();
+        repository.write("a/main.tf", "");
+        let report = repository.run("check --since=HEAD").out;
+        assert!(report.contains(&format!("Next step: {step}")), "{report}");
+    }
+}
+
+#[test]
+fn block_that_reads_a_missing_build_artifact_is_not_listed_when_another_file_changes() {
+    let objects = indoc! {r#"
+        resource "aws_s3_object" "edited" { key = filemd5("${path.module}/page.html") }
+        resource "aws_s3_object" "built" { key = filemd5("${path.module}/build/app.zip") }
+    "#};
+    let repository = Repository::new(&[("a", objects), ("b", TOPIC_LOOKUP)]);
+    repository.write("a/page.html", "one");
+    repository.commit();
+    repository.write("a/page.html", "two");
+    assert_contains_but_not(&list_unchecked(&repository).concat(), ".edited`", ".built`");
 }
 
 #[test]
@@ -268,7 +330,9 @@ fn new_caller_of_an_edited_module_is_listed_as_adding_rather_than_replacing() {
         report.contains("may replace `module.m.aws_sns_topic.sales` in `a`, because of `name`"),
         "{report}"
     );
-    assert!(report.contains("plus 1 addition in `b`"), "{report}");
+    let listed = list_unchecked(&repository).concat();
+    let addition = "adds `module.m.aws_sns_topic.sales` in stack `b`";
+    assert!(listed.contains(addition), "{listed}");
 }
 
 #[test]

@@ -87,8 +87,8 @@ fn sidebar_lists_how_many_resources_were_compared_then_duplicates_then_stacks() 
     assert_eq!(
         render(&snapshot, None, 3),
         "Gaps Compared: 3 of 5 resources
-  Gap At least 1 resource needs state to be compared, and there is no state for 1 stack (`live/new`): if a stack is already deployed, import its state with `gantrycd-ls import-state`: 
-  Gap 1 resource has an ID that gantrycd-ls can't determine (aws_thing): 
+  Gap No state (stack `live/new`), so at least 1 resource wasn't compared: if a stack is already deployed, import its state with `gantrycd-ls import-state STACK FILE`: 
+  Gap No rule for the resource type (aws_thing), so 1 resource wasn't compared: 
 Duplicates Duplicates: 1
   Duplicate aws_s3_bucket: logs (arn:aws:s3:::logs in realm live)
     DuplicateResource aws_s3_bucket.logs: live/base
@@ -382,8 +382,8 @@ fn empty_groups_are_shown_with_a_count_of_zero() {
     let snapshot = stacks(["a".to_owned()]);
     assert_eq!(
         render(&snapshot, None, 2),
-        "Gaps Compared: 0 of 1 resource\n  Gap 1 resource is in 1 stack without configuration \
-         (`a`): \n\
+        "Gaps Compared: 0 of 1 resource\n  Gap Missing configuration (stack `a`), so at least 1 \
+         resource wasn't compared: \n\
          Duplicates Duplicates: 0\nStacks Stacks: 1\n  Stack a: 1 resource\n"
     );
     let nothing = Fixture::new("#- README.md\n").snapshot();

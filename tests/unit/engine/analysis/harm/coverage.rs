@@ -14,6 +14,7 @@ use std::time::SystemTime;
 
 use gantrycd_analysis::count_coverage;
 use gantrycd_support::fixture::Fixture;
+use gantrycd_views::setup::GapRow;
 use indoc::{formatdoc, indoc};
 
 const BACKEND: &str = indoc! {r#"
@@ -60,7 +61,7 @@ fn describe_coverage(configuration: &str, state: Option<&str>) -> String {
         let causes = gap.extent.causes.iter().map(|cause| format!(" {cause}"));
         format!(
             "; {} {}{}",
-            gap.reason.name(),
+            GapRow::of(gap.reason).code,
             gap.extent.resources,
             String::from_iter(causes)
         )

@@ -11,6 +11,7 @@ use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_plan::{Action, ResolvedRow};
 use gantrycd_support::fixture::{Fixture, check_without_data_loss};
+use gantrycd_views::setup::GapRow;
 use indoc::{formatdoc, indoc};
 
 /// The start of the `arn` attribute in a line of state.
@@ -601,7 +602,7 @@ fn possible_replacement_is_listed_as_not_checked_only_if_another_stack_uses_the_
             gap.extent
                 .causes
                 .iter()
-                .map(|cause| format!("{}: {cause}", gap.reason.name()))
+                .map(|cause| format!("{}: {cause}", GapRow::of(gap.reason).code))
         });
         Vec::from_iter(gaps)
     };
