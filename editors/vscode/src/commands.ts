@@ -114,8 +114,7 @@ async function explainNode(parts: Parts, { item }: Node): Promise<void> {
 
 /** Adds an ignore comment to every resource in the active file that the stack's `default_tags` don't reach. */
 async function ignoreUnreached(session: Session): Promise<void> {
-  const provider = session.running?.initializeResult?.capabilities.codeActionProvider;
-  if (typeof provider !== 'object' || !provider.codeActionKinds?.includes(IGNORE_UNREACHED)) {
+  if (session.running === undefined) {
     session.warnUnable('ignore these resources');
     return;
   }

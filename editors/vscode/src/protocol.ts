@@ -15,8 +15,8 @@ export interface Status {
   /** The `gantrycd.refresh` argument that resolves `fetchFailure`, or otherwise `notKeptCurrent`. */
   refresh?: object;
   stacks: number;
-  /** How many resources could be compared, and why the rest couldn't. Older servers omit this. */
-  coverage?: {
+  /** How many resources could be compared, and why the rest couldn't. */
+  coverage: {
     compared: number;
     total: number;
     stacksWithoutState: number;
@@ -24,7 +24,7 @@ export interface Status {
     /** The main reasons why resources weren't compared, each with a suggested fix. */
     gaps: string[];
   };
-  /** The base revision that each workspace is compared with. Older servers omit this. */
+  /** The base revision that each workspace is compared with. Absent if none has one. */
   bases?: { workspace: string; revision: string; commitsBehind: number }[];
   /** The number of objects that are managed by more than one resource. */
   duplicates: number;
@@ -38,8 +38,8 @@ export interface Status {
   warnings: number;
   /** A number that changes whenever the Stacks view may need reloading. */
   tree: number;
-  /** The connection to the organization index, with Unix timestamps in seconds. Older servers omit this. */
-  index?: {
+  /** The connection to the organization index, with Unix timestamps in seconds. */
+  index: {
     state: 'off' | 'waiting' | 'answered' | 'unreachable' | 'denied';
     since: number | null;
     answered_at: number | null;
@@ -71,8 +71,8 @@ export type Explanation = { title: string; text: string; root: string | null } |
 
 /** The result of `gantrycd.showGraph`. */
 export interface Graph {
-  /** The URI of the workspace that the graph shows. Older servers omit this. */
-  root?: string;
+  /** The URI of the workspace that the graph shows. */
+  root: string;
   format: string;
   text: string;
 }

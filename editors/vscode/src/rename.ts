@@ -9,7 +9,7 @@ import type { Session } from './session';
 export async function renameAtCursor(session: Session, given?: unknown): Promise<void> {
   const client = session.running;
   const editor = vscode.window.activeTextEditor;
-  if (!client?.initializeResult?.capabilities.renameProvider) {
+  if (client === undefined) {
     session.warnUnable('rename');
     return;
   }

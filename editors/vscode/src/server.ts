@@ -1,4 +1,4 @@
-// Locates the gantrycd-ls binary and checks that its version is supported.
+// Locates the gantrycd-ls binary and checks that it isn't older than the extension.
 
 import { execFile } from 'node:child_process';
 import { constants, promises as fs } from 'node:fs';
@@ -6,8 +6,7 @@ import * as os from 'node:os';
 import * as path from 'node:path';
 import { promisify } from 'node:util';
 
-/** The oldest version of gantrycd-ls that this extension supports. */
-export const OLDEST = '0.1.0';
+import { version as extensionVersion } from '../package.json';
 
 /** How long to wait for `gantrycd-ls --version`, in milliseconds. */
 const VERSION_TIMEOUT = 15_000;
@@ -57,8 +56,8 @@ async function checkVersion(command: string): Promise<FindResult> {
   if (version === undefined) {
     return { problem: `${command} is not gantrycd-ls. Running it with --version printed "${output.slice(0, 80)}".` };
   }
-  if (isOlder(version, OLDEST)) {
-    return { problem: `${command} is gantrycd-ls ${version}, but this extension needs ${OLDEST} or later.` };
+  if (isOlder(version, extensionVersion)) {
+    return { problem: `${command} is gantrycd-ls ${version}. Upgrade it to ${extensionVersion} or later.` };
   }
   return { command, version };
 }

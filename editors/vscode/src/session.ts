@@ -61,25 +61,21 @@ export class Session implements vscode.Disposable {
   }
 
   /**
-   * Executes a command on the server, or shows a warning if the command isn't available. `action` describes the command
-   * in that warning, as in "cannot fetch state".
+   * Executes a command on the server, or shows a warning if the server isn't running. `action` describes the command in
+   * that warning, as in "cannot fetch state".
    */
   async execute<T>(command: string, action: string, ...args: LSPAny[]): Promise<T | undefined> {
     const client = this.running;
-    if (client?.initializeResult?.capabilities.executeCommandProvider?.commands.includes(command)) {
+    if (client !== undefined) {
       return client.sendRequest<T>('workspace/executeCommand', { command, arguments: args });
     }
     this.warnUnable(action);
     return undefined;
   }
 
-  /** Warns that `action` isn't possible, because the server is either too old or not running. */
+  /** Warns that `action` isn't possible, because the server isn't running. */
   warnUnable(action: string): void {
-    void vscode.window.showWarningMessage(
-      this.state.is === 'running'
-        ? `gantrycd-ls ${this.state.version} cannot ${action}. Install a newer version.`
-        : `gantrycd cannot ${action}, because its server is not running.`,
-    );
+    void vscode.window.showWarningMessage(`gantrycd cannot ${action}, because its server is not running.`);
   }
 
   /** Starts the server, or restarts it if it's already running. */

@@ -76,7 +76,7 @@ export function chooseCommand(state: ServerState, status: Status | undefined): s
  * Counts the stacks without state. Returns 0 while the server is loading, since their state may not have been read yet.
  */
 function countWithoutState(status: Status): number {
-  return status.loading ? 0 : (status.coverage?.stacksWithoutState ?? 0);
+  return status.loading ? 0 : status.coverage.stacksWithoutState;
 }
 
 export function formatText(state: ServerState, status: Status | undefined): string {
@@ -104,7 +104,7 @@ export function formatText(state: ServerState, status: Status | undefined): stri
   if (status.unreadable > 0) {
     parts.push(`$(circle-slash) ${status.unreadable} unreadable`);
   }
-  if (status.index?.state === 'unreachable' || status.index?.state === 'denied') {
+  if (status.index.state === 'unreachable' || status.index.state === 'denied') {
     parts.push(`$(debug-disconnect) index ${status.index.state}`);
   }
   if (status.harm === undefined && countWithoutState(status) > 0) {
@@ -143,7 +143,7 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
     if (status.oldestState !== null) {
       lines.push(`oldest state: ${formatAge(status.oldestState, now)}`);
     }
-    if (status.index !== undefined && status.index.state !== 'off') {
+    if (status.index.state !== 'off') {
       lines.push(formatIndex(status.index, now));
     }
   }
@@ -157,14 +157,14 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
     const behind = commitsBehind > 0 ? ` and is ${count(commitsBehind, 'commit')} behind` : '';
     page.appendMarkdown('\n\n').appendText(`${workspace} is compared with ${revision}${behind}`);
   }
-  if (status?.coverage !== undefined && !status.loading) {
+  if (status !== undefined && !status.loading) {
     page.appendMarkdown(`\n\nCompared ${status.coverage.compared} of ${count(status.coverage.total, 'resource')}`);
     // Use `appendText`, so that a stack or file name can't inject a link or command.
     status.coverage.gaps.forEach(gap => page.appendMarkdown('\n- ').appendText(gap));
   }
   return appendLinks(page, {
     'Fetch state': 'gantrycd.refreshState',
-    ...(status?.coverage?.lacksModules ? { 'Download the modules': 'gantrycd.downloadModules' } : {}),
+    ...(status?.coverage.lacksModules ? { 'Download the modules': 'gantrycd.downloadModules' } : {}),
     Problems: 'workbench.actions.view.problems',
     Stacks: 'gantrycd.stacks.focus',
     Graph: 'gantrycd.openGraph',
@@ -172,7 +172,7 @@ function formatTooltip(state: ServerState, status: Status | undefined, now: numb
   });
 }
 
-function formatIndex(index: NonNullable<Status['index']>, now: number): string {
+function formatIndex(index: Status['index'], now: number): string {
   const age = index.answered_at === null ? '' : `, last response ${formatAge(index.answered_at, now)} ago`;
   return `index ${index.state}${age}`;
 }

@@ -79,7 +79,7 @@ export class StackTree implements vscode.TreeDataProvider<Node>, vscode.Disposab
     try {
       items = await this.session.running?.sendRequest(protocol.tree, id == null ? {} : { node: id });
     } catch (error) {
-      // The server has stopped, or is too old to support `gantrycd/tree`.
+      // The server stopped before it could respond.
       this.session.log.warn(`cannot load the tree of stacks: ${(error as Error).message}`);
     }
     const names = new Map<string, number>();

@@ -137,6 +137,26 @@ fn duplicate_hover_and_fix_work_in_a_folder_without_git_or_state() {
 }
 
 #[test]
+fn plugin_version_matches_the_server() {
+    let source = include_str!("../../../editors/neovim/lua/gantrycd/server.lua");
+    assert!(source.contains(concat!("M.VERSION = '", env!("CARGO_PKG_VERSION"), "'")));
+}
+
+#[test]
+#[ignore = "needs Neovim"]
+fn server_that_is_older_than_the_plugin_is_stopped_with_one_message() {
+    for neovim in neovims() {
+        let workspace = Example::empty();
+        workspace.write("gantrycd.hcl", "");
+        for stack in ["a", "b"] {
+            let topic = format!("resource \"aws_sns_topic\" \"t\" {{ name = \"{stack}\" }}\n");
+            workspace.write(&format!("{stack}/main.tf"), topic);
+        }
+        run_with_plugin_in(&workspace, "outdated", &neovim, &[]);
+    }
+}
+
+#[test]
 #[ignore = "needs Neovim"]
 fn unsaved_edits_are_checked_against_state_from_a_real_apply() {
     for neovim in neovims() {

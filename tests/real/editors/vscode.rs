@@ -593,21 +593,10 @@ fn untrusted_workspace_cannot_set_the_server_path() {
 }
 
 #[test]
-fn extension_version_matches_the_server_and_its_minimum_server_version_is_not_newer() {
+fn extension_version_matches_the_server() {
     let package = fs::read_to_string(sources().join("package.json")).unwrap();
     let package: Value = serde_json::from_str(&package).unwrap();
     assert_eq!(package["version"], env!("CARGO_PKG_VERSION"));
-    let server = fs::read_to_string(sources().join("src/server.ts")).unwrap();
-    // `OLDEST` is the oldest server version that the extension accepts.
-    let (_, oldest) = server.split_once("export const OLDEST = '").unwrap();
-    let oldest = oldest.split_once('\'').unwrap().0;
-    let numbers = |version: &str| -> Vec<u32> {
-        version
-            .split('.')
-            .map(|number| number.parse().unwrap())
-            .collect()
-    };
-    assert!(numbers(oldest) <= numbers(env!("CARGO_PKG_VERSION")));
 }
 
 /// A `resolved` URL would tie the lock file to the registry of whoever generated it.

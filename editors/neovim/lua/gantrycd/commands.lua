@@ -10,19 +10,13 @@ local function notify(text, level)
   require('gantrycd.notice').show('gantrycd: ' .. text, level)
 end
 
---- Returns the client if the server is running and lists `name` in the capability at `path`. Otherwise, tells the user
---- what is missing and returns nil.
----@param path string[]
----@param name string
-local function find_client(path, name)
+--- Returns the client if the server is running. Otherwise, tells the user and returns nil.
+local function find_client()
   local client = server.client()
   if not client then
     notify('the server is not running; see :checkhealth gantrycd', vim.log.levels.WARN)
-  elseif not vim.tbl_contains(vim.tbl_get(client.server_capabilities, unpack(path)) or {}, name) then
-    notify('this command needs a newer gantrycd-ls', vim.log.levels.WARN)
-  else
-    return client
   end
+  return client
 end
 
 --- Sends a request and passes the result to `on_answer`, or shows the error.
@@ -41,7 +35,7 @@ end
 
 --- Runs a command on the server and passes the result to `on_answer`.
 local function execute(command, argument, on_answer)
-  local client = find_client({ 'executeCommandProvider', 'commands' }, command)
+  local client = find_client()
   if client then
     request(client, 'workspace/executeCommand', { command = command, arguments = { argument } }, on_answer)
   end
@@ -106,7 +100,7 @@ end
 
 --- Adds an ignore comment to every resource in the buffer that the stack's `default_tags` don't reach.
 function M.ignore_all()
-  local client = find_client({ 'codeActionProvider', 'codeActionKinds' }, IGNORE_UNREACHED)
+  local client = find_client()
   if not client then
     return
   end
@@ -149,6 +143,7 @@ function M.restart()
     end
     vim.wait(1000, have_stopped, 20)
   end
+  server.is_outdated = false
   vim.iter(#buffers > 0 and buffers or { vim.api.nvim_get_current_buf() }):each(server.start)
 end
 

@@ -4,9 +4,6 @@ local server = require('gantrycd.server')
 
 local M = {}
 
--- The oldest version of gantrycd-ls that this plugin supports.
-local OLDEST = '0.1.0'
-
 local health = vim.health
 
 local function check_neovim()
@@ -28,10 +25,11 @@ local function check_server()
   end
   local result = vim.system({ command, '--version' }, { text = true }):wait(5000)
   local version = vim.trim(result.stdout or ''):match('^gantrycd%-ls (%S+)')
+  local outdated = version and server.describe_outdated(version)
   if result.code ~= 0 or not version then
     health.error(('`%s --version` failed: %s'):format(command, vim.trim(result.stderr or '')))
-  elseif vim.version.lt(version, OLDEST) then
-    health.error(('gantrycd-ls %s is too old: this plugin needs %s or later'):format(version, OLDEST))
+  elseif outdated then
+    health.error(outdated, 'Then run :GantrycdRestart')
   else
     health.ok(('gantrycd-ls %s: %s'):format(version, vim.fn.exepath(command)))
   end
@@ -57,14 +55,12 @@ local function report_numbers(status)
   health.info(
     ('Stacks: %d, duplicates: %d, unreadable: %d'):format(status.stacks, status.duplicates, status.unreadable)
   )
-  if status.coverage then
-    health.info(('Stacks without state: %d'):format(status.coverage.stacksWithoutState))
-    health.info(('Resources compared: %d of %d'):format(status.coverage.compared, status.coverage.total))
-  end
+  health.info(('Stacks without state: %d'):format(status.coverage.stacksWithoutState))
+  health.info(('Resources compared: %d of %d'):format(status.coverage.compared, status.coverage.total))
   if type(status.oldestState) == 'number' then
     health.info('Oldest state: ' .. format_age(status.oldestState))
   end
-  local index = status.index or {}
+  local index = status.index
   if index.state == 'unreachable' or index.state == 'denied' then
     local age = type(index.answered_at) == 'number' and format_age(index.answered_at) or 'none'
     health.warn(('Index %s, last response: %s'):format(index.state, age))
@@ -103,7 +99,7 @@ local function check_clients()
     if server.status.notKeptCurrent then
       health.warn(server.status.notKeptCurrent.message, 'Run :GantrycdFetch')
     end
-    for _, gap in ipairs(vim.tbl_get(server.status, 'coverage', 'gaps') or {}) do
+    for _, gap in ipairs(server.status.coverage.gaps) do
       health.warn('Not compared: ' .. gap)
     end
   end

@@ -38,11 +38,11 @@ function M.status()
   if status.unreadable > 0 then
     table.insert(parts, count(status.unreadable, 'unreadable state'))
   end
-  local index = status.index or {}
+  local index = status.index
   if index.state == 'unreachable' or index.state == 'denied' then
     table.insert(parts, 'index ' .. index.state)
   end
-  local without_state = vim.tbl_get(status, 'coverage', 'stacksWithoutState') or 0
+  local without_state = status.coverage.stacksWithoutState
   if without_state > 0 and not status.harm then
     table.insert(parts, without_state .. ' without state')
   end

@@ -18,12 +18,10 @@ local HINTS = {
 --- Handles `window/showMessageRequest` by showing the message's first sentence and a hint. The server is told that the
 --- prompt was dismissed.
 ---@param _ any
----@param params { type: integer, message: string, actions: { title: string, id: string? }[]|nil }
+---@param params { type: integer, message: string, actions: { title: string, id: string }[] }
 ---@return any
 function M.show(_, params)
-  local is_warning = params.type <= vim.lsp.protocol.MessageType.Warning
-  -- Servers before 0.8.0 send no IDs. Their only prompt that isn't a warning asks for permission to fetch.
-  local hints = HINTS[vim.tbl_get(params, 'actions', 1, 'id')] or HINTS[is_warning and 'retry' or 'keep']
+  local hints = HINTS[params.actions[1].id]
   local sentence = params.message:match('^gantrycd: (.-%.) ') or params.message
   local hint = #sentence + #hints.long < vim.v.echospace and hints.long or hints.short
   require('gantrycd.notice').on_message(nil, { type = params.type, message = sentence .. ' ' .. hint })

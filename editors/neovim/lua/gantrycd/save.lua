@@ -58,7 +58,7 @@ function M.finish(uris, saved)
 end
 
 --- Asks the server which other files to save along with a buffer. Returns nil if no other buffer is modified or the
---- request fails. Older servers reject the request, and send `gantrycd/saveFiles` after the write instead.
+--- request fails.
 ---@param buffer integer
 ---@return gantrycd.FilesToSave?
 local function request_files(buffer)

@@ -5,10 +5,16 @@ local M = {}
 
 M.NAME = 'gantrycd'
 
+--- The plugin's version. The server must be at least as new.
+M.VERSION = '0.8.0'
+
 M.FILETYPES = { 'terraform', 'terraform-vars', 'opentofu', 'opentofu-vars', 'hcl', 'json', 'yaml' }
 
 --- The server's latest `gantrycd/status` notification, or nil before the first one and after the server exits.
 M.status = nil
+
+--- Whether the server turned out to be older than the plugin. If so, it stays stopped until `:GantrycdRestart`.
+M.is_outdated = false
 
 local ENDINGS = {
   '.tf', '.tofu', '.tf.json', '.tofu.json', '.tfvars', '.tfvars.json', '.tfbackend',
@@ -65,15 +71,15 @@ local function working_directory_around(path)
   return contains(directory, path) and not contains(directory, home) and directory or nil
 end
 
---- Calls `start` with a buffer's workspace root, provided that the server handles the buffer. The root is the nearest
---- directory with a `gantrycd.hcl`, falling back to the repository root and then to the working directory. If there is
---- no root, the server only reads the file's own directory.
+--- Calls `start` with a buffer's workspace root, provided that the server handles the buffer and isn't outdated. The
+--- root is the nearest directory with a `gantrycd.hcl`, falling back to the repository root and then to the working
+--- directory. If there is no root, the server only reads the file's own directory.
 ---@param buffer integer
 ---@param start fun(root: string?)
 local function with_root(buffer, start)
   local path = vim.api.nvim_buf_get_name(buffer)
   local is_file = vim.bo[buffer].buftype == '' and path ~= '' and not path:match('^%a[%w+.-]+://')
-  if is_file and is_supported(path) then
+  if is_file and is_supported(path) and not M.is_outdated then
     start(vim.fs.root(path, 'gantrycd.hcl') or vim.fs.root(path, '.git') or working_directory_around(path))
   end
 end
@@ -151,6 +157,26 @@ local function reload_lenses(err, result, context)
   return vim.NIL
 end
 
+--- Returns a message that asks for an upgrade if the server's `version` is older than the plugin, or else nil.
+---@param version string
+---@return string?
+function M.describe_outdated(version)
+  if vim.version.lt(version, M.VERSION) then
+    return ('gantrycd-ls %s is too old. Upgrade it to %s or later'):format(version, M.VERSION)
+  end
+end
+
+--- Stops a server that has just started if it's older than the plugin.
+---@param result { serverInfo: { version: string } }
+local function stop_if_outdated(client, result)
+  local message = M.describe_outdated(result.serverInfo.version)
+  if message then
+    M.is_outdated = true
+    M.call(client, 'stop')
+    require('gantrycd.notice').show(message, vim.log.levels.WARN)
+  end
+end
+
 --- Builds the client configuration for `vim.lsp`, and registers the command that code lenses run.
 function M.config()
   vim.lsp.commands['gantrycd.showReferences'] = show_references
@@ -186,6 +212,7 @@ function M.config()
         vim.cmd.redrawstatus()
       end,
     },
+    on_init = stop_if_outdated,
     on_attach = function(client, buffer)
       show_lenses(client, buffer)
       if M.option('save_edits') ~= false then

@@ -147,14 +147,14 @@ export const server: Test[] = [
     },
   ],
   [
-    'a server that is too old is reported',
+    'a server that is older than the extension is reported',
     async () => {
-      const old = writeScript('old', 'echo gantrycd-ls 0.0.9');
+      const old = writeScript('old', 'echo gantrycd-ls 0.7.0');
       const messages = await collectMessages('showErrorMessage', async messages => {
         await withServerPath(old, () => waitUntil('the message', () => messages.length > 0));
         await serverProcess();
       });
-      assert.deepEqual(messages, [`${old} is gantrycd-ls 0.0.9, but this extension needs 0.1.0 or later.`]);
+      assert.deepEqual(messages, [`${old} is gantrycd-ls 0.7.0. Upgrade it to ${ownVersion()} or later.`]);
     },
   ],
   [
@@ -175,34 +175,6 @@ export const server: Test[] = [
         });
         assert.deepEqual(messages, [`${file} ${problem}`]);
       }
-    },
-  ],
-  [
-    'running a command that the server lacks suggests upgrading',
-    async () => {
-      // Simulate an older server by piping the real one's output through a script that renames its commands.
-      const own = `${extensionPath()}/server/gantrycd-ls`;
-      const rename =
-        'process.stdin.on("data", it => process.stdout.write(String(it).replaceAll("\\"gantrycd.", "\\"renamed_.")))';
-      const renamed = writeScript(
-        'renamed',
-        `[ "$1" = --version ] && exec ${own} --version\n${own} "$@" | ${process.execPath} -e '${rename}'`,
-      );
-      await withServerPath(renamed, async () => {
-        // `serverProcesses` doesn't count this server, because its parent is the wrapper script.
-        await waitUntil('the script', () => extension().isRunning() && serverProcesses().length === 0);
-        const messages = await collectMessages('showWarningMessage', async () => {
-          await vscode.commands.executeCommand('gantrycd.refreshState');
-          await vscode.commands.executeCommand('gantrycd.openGraph');
-          await vscode.commands.executeCommand('gantrycd.explainSubject', 'aws_sqs_queue.orders');
-        });
-        assert.deepEqual(messages, [
-          `gantrycd-ls ${ownVersion()} cannot fetch state. Install a newer version.`,
-          `gantrycd-ls ${ownVersion()} cannot draw the stack graph. Install a newer version.`,
-          `gantrycd-ls ${ownVersion()} cannot explain resources. Install a newer version.`,
-        ]);
-      });
-      await serverProcess();
     },
   ],
   [

@@ -10,6 +10,8 @@ import { chooseCommand, formatAge, formatText } from '../../src/status';
 import type { Node } from '../../src/tree';
 import { collectMessages, eventually, extension, formatTree, open, ROOT, type Test, uri, waitUntil } from '../tools';
 
+const NO_INDEX = { state: 'off', since: null, answered_at: null } as const;
+
 /** Finds a node in the Stacks view by following a path of labels from the root. */
 async function findNode(...labels: string[]): Promise<Node> {
   let found: Node | undefined;
@@ -55,7 +57,9 @@ export const views: Test[] = [
     'the status bar omits zero counts, and warns if the server has stopped',
     async () => {
       const running = { is: 'running', version: '0.1.0' } as const;
-      const status = { stacks: 1, duplicates: 0, oldestState: null, unreadable: 0, errors: 0, warnings: 0, tree: 1 };
+      const coverage = { compared: 0, total: 0, stacksWithoutState: 0, gaps: [] };
+      const counts = { stacks: 1, duplicates: 0, unreadable: 0, errors: 0, warnings: 0, tree: 1 };
+      const status = { ...counts, coverage, index: NO_INDEX, oldestState: null };
       const now = Date.parse('2026-03-01T12:00:00Z');
       const ago = (hours: number) => now / 1000 - hours * 3600;
       // Clock skew can put a timestamp in the future.
@@ -87,7 +91,7 @@ export const views: Test[] = [
       const running = { is: 'running', version: '0.1.0' } as const;
       const coverage = { compared: 0, total: 0, stacksWithoutState: 128, gaps: [] };
       const counts = { stacks: 128, duplicates: 0, unreadable: 0, errors: 1, warnings: 0, tree: 1 };
-      const status = { ...counts, coverage, oldestState: null, loading: false };
+      const status = { ...counts, coverage, index: NO_INDEX, oldestState: null, loading: false };
       assert.equal(formatText(running, status), '$(layers) 128 stacks  $(cloud-download) 128 without state');
       assert.equal(formatText(running, { ...status, harm: '1 failure' }), '$(error) next apply: 1 failure');
       const clicks = [{}, { oldestState: 1, errors: 0 }, { oldestState: 1 }, { loading: true }];
