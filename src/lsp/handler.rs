@@ -59,8 +59,7 @@ impl LspHandler {
         at: lsp::TextDocumentPositionParams,
         answer: impl FnOnce(&OpenFile, u32) -> Option<T> + Send + 'static,
     ) -> Result<Option<T>> {
-        self.session
-            .note_activity(self.session.path_of(&at.text_document.uri));
+        self.session.note_activity();
         self.respond_in(at.text_document, move |file| {
             answer(file, file.offset(at.position))
         })
@@ -328,7 +327,7 @@ impl LanguageServer for LspHandler {
             .session
             .path_of(&params.text_document.uri)
             .unwrap_or_default();
-        self.session.note_activity(Some(path.clone()));
+        self.session.note_activity();
         // Fixes need findings whose offsets match the current text.
         let view = self.server.analysis.view_of(path.as_path().into()).await;
         if view.workspaces.iter().any(|it| it.awaits_comparison(&path)) {

@@ -70,8 +70,8 @@ pub(crate) struct Session {
     /// concept of workspace trust.
     is_trusted: AtomicBool,
     pub(crate) index_server: watch::Sender<ServerChoice>,
-    /// When the user last made an edit or a request, and in which file.
-    pub(crate) activity: Mutex<(Instant, Option<PathBuf>)>,
+    /// When the user last made an edit or a request.
+    pub(crate) activity: Mutex<Instant>,
     log_lines: mpsc::Sender<(MessageType, String)>,
     is_started: AtomicBool,
     is_shut_down: AtomicBool,
@@ -132,7 +132,7 @@ impl Session {
             revision: AtomicU64::new(0),
             is_trusted: AtomicBool::new(true),
             index_server: watch::Sender::default(),
-            activity: Mutex::new((clock::now(), None)),
+            activity: Mutex::new(clock::now()),
             log_lines,
             is_started: AtomicBool::new(false),
             is_shut_down: AtomicBool::new(false),
@@ -159,8 +159,8 @@ impl Session {
         self.is_trusted.load(Ordering::SeqCst)
     }
 
-    pub(crate) fn note_activity(&self, path: Option<PathBuf>) {
-        *self.activity.lock() = (clock::now(), path);
+    pub(crate) fn note_activity(&self) {
+        *self.activity.lock() = clock::now();
     }
 
     pub(crate) fn capabilities(&self) -> ClientCapabilities {
@@ -202,7 +202,7 @@ impl Session {
     }
 
     fn set_document(&self, path: Arc<Path>, document: Document) {
-        self.note_activity(Some(path.to_path_buf()));
+        self.note_activity();
         self.desynced_documents.remove(&path);
         // Compare while the entry is still locked, so that the result can't overwrite a newer
         // comparison.

@@ -22,7 +22,10 @@ pub(crate) enum CommandError {
     InvalidWorkspaces,
     #[error("`answer` must be \"keep\", \"once\" or \"never\"")]
     InvalidAnswer,
-    #[error("several repositories are open, so run this command from a file in the one you mean")]
+    #[error(
+        "several repositories are open, so run this command from a file in the one you mean. If \
+         you did, upgrade the gantrycd editor plugin"
+    )]
     UnclearRepository,
     #[error("there is no cache directory")]
     NoCacheDirectory,

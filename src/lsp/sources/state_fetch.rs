@@ -18,7 +18,7 @@ mod summary;
 pub(crate) mod wording;
 
 use std::collections::{BTreeSet, HashMap};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
 use std::time::{Duration, SystemTime};
@@ -98,10 +98,6 @@ impl StateFetcher {
 
     pub(crate) fn may_suggest_fetch(&self, root: &Path) -> bool {
         self.session.is_trusted() && !self.consents.is_refused(root)
-    }
-
-    fn active_path(&self) -> Option<PathBuf> {
-        self.session.activity.lock().1.clone()
     }
 
     pub(crate) fn history(&self, root: &Arc<Path>) -> MappedMutexGuard<'_, FetchHistory> {
@@ -202,7 +198,7 @@ async fn store_answer(
     answer: Answer,
 ) -> Result<(), CommandError> {
     let view = fetcher.analysis.view().await;
-    let snapshots = request.select_workspaces(fetcher, &view)?;
+    let snapshots = request.select_workspaces(&view)?;
     let root = &snapshots.first().ok_or(CommandError::NoWorkspace)?.root;
     let repository = request.limit_to_answered(fetcher, root);
     let stored = fetcher

@@ -59,7 +59,7 @@ pub(crate) async fn keep_current(fetcher: Arc<StateFetcher>) {
     loop {
         clock::sleep(POLL_INTERVAL).await;
         let view = fetcher.analysis.view.borrow().clone();
-        let is_away = clock::time_since(fetcher.session.activity.lock().0) > AWAY_AFTER;
+        let is_away = clock::time_since(*fetcher.session.activity.lock()) > AWAY_AFTER;
         if is_away || !fetcher.session.is_trusted() {
             continue;
         }

@@ -25,8 +25,6 @@ use crate::protocol::uri::uri_of;
 use crate::runtime::tasks;
 use crate::session::notice::{Button, ask, show_notice};
 
-// Neovim plugins before 0.8.0 recognize a prompt by the title of its first button rather than its
-// ID, so the titles of `KEEP`, `FETCH_AGAIN` and `REPLACE` must not change.
 const KEEP: Button = Button::new("keep", "Fetch and keep current");
 const ONCE: Button = Button::new("once", "Fetch once");
 const NEVER: Button = Button::new("never", "Not for this repository");

@@ -21,7 +21,7 @@ use tower_lsp::ls_types::Uri;
 
 use super::StateFetcher;
 use super::consent::Answer;
-use super::wording::{count_remote_stacks, list_outdated};
+use super::wording::list_outdated;
 use crate::analysis::view::AnalysisView;
 use crate::protocol::command_error::CommandError;
 
@@ -147,11 +147,10 @@ impl FetchRequest {
         })
     }
 
-    /// Selects the repositories that the request applies to. A request with an answer is narrowed
-    /// down to one repository, and fails if it's unclear which.
+    /// Selects the repositories that the request applies to. An answer is only ever saved for one
+    /// repository, so a request that has one fails if it selects several.
     pub(super) fn select_workspaces<'a>(
         &self,
-        fetcher: &StateFetcher,
         view: &'a AnalysisView,
     ) -> Result<Vec<&'a Snapshot>, CommandError> {
         let mut snapshots: Vec<_> = view.repositories().collect();
@@ -167,22 +166,7 @@ impl FetchRequest {
                 .iter()
                 .collect::<Vec<_>>();
         }
-        if self.answer.is_none() || snapshots.len() < 2 {
-            return Ok(snapshots);
-        }
-        // The 0.4.0 editor plugins send an answer without naming the repository, so we have to
-        // infer it. An inferred choice must not override a refusal.
-        snapshots.retain(|snapshot| count_remote_stacks(snapshot) > 0);
-        if self.answer != Some(Answer::Never) {
-            snapshots.retain(|snapshot| !fetcher.consents.is_refused(&snapshot.root));
-        }
-        if snapshots.len() > 1 {
-            let active = fetcher
-                .active_path()
-                .and_then(|path| view.find_repository(&path));
-            snapshots.retain(|snapshot| active.is_some_and(|active| active.root == snapshot.root));
-        }
-        if snapshots.is_empty() {
+        if self.answer.is_some() && snapshots.len() > 1 {
             return Err(CommandError::UnclearRepository);
         }
         Ok(snapshots)
@@ -217,7 +201,7 @@ impl FetchRequest {
     ) -> Result<Vec<WorkspaceTargets>, CommandError> {
         let mut workspace_targets = Vec::new();
         let mut last_error = None;
-        for snapshot in self.select_workspaces(fetcher, view)? {
+        for snapshot in self.select_workspaces(view)? {
             let settings = snapshot.merged_settings(&view.editor_settings).states;
             match self
                 .with_own_names(view, &snapshot.root)

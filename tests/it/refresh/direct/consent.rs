@@ -86,7 +86,7 @@ fn refresh_command_skips_a_repository_where_the_user_declined_fetching() {
     // The argument that the quick fix for fetching state passes to `gantrycd.refresh`.
     let quick_fix = list_commands(&mut editor, "own/a/topic.tf")[0]["arguments"][0].clone();
     editor.open("other/a/topic.tf");
-    let other = editor.uri("other");
+    let [own, other] = ["own", "other"].map(|name| editor.uri(name));
     // Each case has the command's argument, the number of stacks that it fetches, and the
     // repositories that it reports as refused.
     for (argument, refreshed, refused) in [
@@ -96,8 +96,7 @@ fn refresh_command_skips_a_repository_where_the_user_declined_fetching() {
         (json!({ "stacks": ["a"], "force": true }), 1, json!([other])),
         // Only `other` has a stack `b`.
         (json!({ "stacks": ["b"] }), 0, json!([other])),
-        // An answer that names no repository can't override a refusal, so it applies to `own`.
-        (json!({ "answer": "keep" }), 1, json!(null)),
+        (json!({ "uri": own, "answer": "keep" }), 1, json!(null)),
         (json!({ "uri": other }), 0, json!([other])),
     ] {
         let result = refresh(&mut editor, argument.clone());
@@ -161,21 +160,18 @@ fn consent_to_fetch_state_in_a_nested_repository_does_not_apply_to_its_parent_fo
 }
 
 #[test]
-fn consent_to_fetch_state_that_names_no_repository_applies_to_that_of_the_open_file() {
+fn consent_to_fetch_state_that_names_none_of_several_repositories_is_rejected() {
     let (gateway, _) = aws::start(&["own/a", "other/a"]);
     let clone = two_repositories(&gateway);
     let mut editor = clone.start_editor(BOTH_REPOSITORIES, LOGGED_IN);
-    // Without an open file, it is unclear which repository the answer is for.
+    editor.open("own/a/topic.tf");
     let refusal = editor.execute("gantrycd.refresh", json!([{ "answer": "keep" }]));
     assert_eq!(refusal.unwrap_err()["code"], INVALID_PARAMS);
-    editor.open("own/a/topic.tf");
-    assert_eq!(
-        refresh(&mut editor, json!({ "answer": "keep" }))["refreshed"],
-        1
-    );
     editor.advance(POLL_INTERVAL);
     assert_other_is_untouched(&clone);
-    assert_eq!(stored_answer(&clone, "other"), json!(null));
+    for repository in ["own", "other"] {
+        assert_eq!(stored_answer(&clone, repository), json!(null));
+    }
 }
 
 #[test]

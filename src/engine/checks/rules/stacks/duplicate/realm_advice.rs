@@ -74,8 +74,6 @@ impl RealmAdvice {
             format!("the {declaration} in {stack}")
         };
         Self {
-            // Editor plugins before 0.8.0 recognize this kind of duplicate by the words "does not
-            // reach", so keep them.
             reason: format!(
                 "{subject} does not reach {}, so the resources get the same identity",
                 quote(resource_type)
