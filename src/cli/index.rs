@@ -76,7 +76,8 @@ pub(super) fn run(arguments: &IndexArgs) -> Result<ExitCode, String> {
 }
 
 fn init(server: &IndexServer) -> Result<(), String> {
-    let result = match with_connection(server, async |index| index.migrate().await)? {
+    let opening = IndexConnection::open_unchecked(server, ANSWER_TIMEOUT);
+    let result = match run_session(server, opening, IndexConnection::migrate)? {
         0 => "now has",
         SCHEMA_VERSION => "already has",
         _ => "was migrated to",
@@ -111,19 +112,6 @@ fn require_server() -> Result<IndexServer, String> {
     })
 }
 
-/// Returns whether the index's schema is current. If it isn't, prints a note about the missing
-/// features.
-async fn check_schema_version(index: &IndexConnection) -> Result<bool, IndexError> {
-    let is_current = index.supports_backend_keys().await?;
-    if !is_current {
-        super::print_message(
-            "note: the index uses schema version 1, which can't detect outdated state or renamed \
-             stacks. Ask its owner to run `gantrycd-ls index init`",
-        );
-    }
-    Ok(is_current)
-}
-
 fn new_runtime() -> Result<tokio::runtime::Runtime, String> {
     start_runtime(1, 1).map_err(|error| error.to_string())
 }
@@ -132,9 +120,19 @@ fn with_connection<T>(
     server: &IndexServer,
     action: impl AsyncFnOnce(&IndexConnection) -> Result<T, IndexError>,
 ) -> Result<T, String> {
+    let opening = IndexConnection::open(server, ANSWER_TIMEOUT);
+    run_session(server, opening, action)
+}
+
+/// Waits for a connection to open, runs `action` on it, and closes it.
+fn run_session<T>(
+    server: &IndexServer,
+    opening: impl Future<Output = Result<IndexConnection, IndexError>>,
+    action: impl AsyncFnOnce(&IndexConnection) -> Result<T, IndexError>,
+) -> Result<T, String> {
     let runtime = new_runtime()?;
     let result = runtime.block_on(async {
-        let connection = IndexConnection::open(server, ANSWER_TIMEOUT).await?;
+        let connection = opening.await?;
         let result = action(&connection).await;
         connection.close().await;
         result

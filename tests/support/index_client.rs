@@ -20,7 +20,8 @@ impl IndexClient {
     pub fn open(url: &str) -> Self {
         let server = IndexServer::parse(url).unwrap().unwrap();
         let runtime = Builder::new_current_thread().enable_all().build().unwrap();
-        let connection = IndexConnection::open(&server, Duration::from_secs(600));
+        // Skip the schema check, so that callers only count the round trips of their own queries.
+        let connection = IndexConnection::open_unchecked(&server, Duration::from_secs(600));
         Self {
             connection: runtime.block_on(connection).unwrap(),
             runtime,

@@ -17,11 +17,10 @@ use serde_json::{Value, json};
 use crate::{OutputFormat, print, print_json};
 
 use super::owners::describe_with_link;
-use super::{check_schema_version, with_connection};
+use super::with_connection;
 
 pub(super) fn print_status(server: &IndexServer) -> Result<(), String> {
     let (version, stacks) = with_connection(server, async |index| {
-        check_schema_version(index).await?;
         Ok((index.schema_version().await?, index.list_stacks().await?))
     })?;
     let repositories: Vec<_> = stacks

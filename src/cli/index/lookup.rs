@@ -23,7 +23,7 @@ use tokio::task::JoinHandle;
 use crate::{LoadedWorkspace, print_message};
 
 use super::requirements::{OutdatedState, find_outdated_states, has_any_state};
-use super::{check_schema_version, find_server, new_runtime, require_server};
+use super::{find_server, new_runtime, require_server};
 
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_CONNECTIONS: usize = 4;
@@ -176,14 +176,11 @@ impl IndexLookup {
         snapshot: &Snapshot,
         checkout: &IndexedCheckout,
     ) -> Result<Vec<OutdatedState>, IndexError> {
-        self.runtime.block_on(async {
-            match self.connections.first() {
-                Some(index) if check_schema_version(index).await? => {
-                    find_outdated_states(index, snapshot, checkout).await
-                }
-                _ => Ok(Vec::new()),
-            }
-        })
+        let Some(index) = self.connections.first() else {
+            return Ok(Vec::new());
+        };
+        self.runtime
+            .block_on(find_outdated_states(index, snapshot, checkout))
     }
 
     fn ask(&mut self, query: IndexQuery) -> Result<IndexAnswers, IndexError> {

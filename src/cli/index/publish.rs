@@ -31,7 +31,7 @@ use crate::{
     warn_unreadable_states,
 };
 
-use super::{check_schema_version, require_server, with_connection};
+use super::{require_server, with_connection};
 
 /// Arguments of `publish`.
 #[derive(clap::Args)]
@@ -119,7 +119,6 @@ pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     }
     hide_sensitive_names(snapshot, &mut stacks);
     let result = with_connection(&server, async |index| {
-        let supports_backend_keys = check_schema_version(index).await?;
         let published = index.list_prunable(&publisher).await?;
         report.kept_readers =
             keep_published_dependencies(index, &publisher, &mut stacks, &uncertainties).await?;
@@ -135,7 +134,7 @@ pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
         });
         let gone: Vec<_> = gone.map(|stack| &*stack.name).collect();
         report.add_pruned(index.prune(&publisher, &gone).await?);
-        if arguments.prune && supports_backend_keys {
+        if arguments.prune {
             report.add_pruned(index.prune_old_names(&publisher).await?);
         }
         Ok(())

@@ -13,8 +13,10 @@ use gantrycd_support::organization::{FIRST_COMMIT, Index, Repository};
 use gantrycd_support::postgres::psql;
 use gantrycd_support::released::{Release, write_repository};
 use gantrycd_support::terraform::write_files;
+use serde_json::json;
 
-use crate::index::{NO_FINDINGS, rename, titles, with_topic};
+use crate::index::editor::IndexEditor;
+use crate::index::{NO_FINDINGS, titles, with_topic};
 
 /// The only release that used version 1 of the index's schema. Releases are named by their commit.
 const VERSION_1: Release = Release("1aa028a");
@@ -143,43 +145,33 @@ fn schema_migration_changes_nothing_that_older_releases_read() {
 
 #[test]
 #[ignore = "needs PostgreSQL"]
-fn commands_work_on_a_version_1_index_and_ask_for_the_migration() {
+fn commands_ask_for_the_migration_of_a_version_1_index_and_leave_it_unchanged() {
     let index = load_dump(VERSION_1, DUMP);
-    // Runs a command, and asserts that it completes and asks for the migration.
-    let run = |repository: &Repository, user, arguments: &[&str]| {
-        let outcome = repository.run(&index.url(user), arguments);
-        assert!(
-            outcome.code < 2
-                && outcome
-                    .stderr
-                    .contains("owner to run `gantrycd-ls index init`"),
-            "{outcome:?}"
-        );
-        outcome
-    };
-    let shop = repository("shop");
-    let check = ["check", "--require-index", "--format", "json"];
-    let report = run(&shop, "reader", &check).json();
-    VERSION_1.assert_same_findings(&report, "organization/shop-check.json");
-    let clone = shop.fresh_clone();
-    let report = run(&clone, "reader", &check).json();
-    VERSION_1.assert_same_findings(&report, "organization/clone-check.json");
-
+    let stacks = index.sql("table stack order by id");
     let web = with_topic("web", "a");
-    let published = run(&web, "publisher", &["publish", "--prune"]).stdout;
-    assert!(published.starts_with("live/web  published"), "{published}");
-    // A clone without state still finds its published stack after a rename.
-    let renamed = web.fresh_clone();
-    rename(&renamed, "renamed");
-    let report = run(&renamed, "reader", &check).json();
-    assert_eq!(report["summary"]["stacks_without_state"], 0);
-    let status = run(&web, "auditor", &["index", "status"]).stdout;
-    assert!(status.contains("version 1") && status.contains("live/web"));
-    // `index duplicates` prints the same before and after the migration.
-    let duplicates = || web.run(&index.url("auditor"), &["index", "duplicates"]);
-    let before = duplicates();
+    // Each case has the user, the command and its exit code. A plain `check` goes on without the
+    // index.
+    let cases: [(_, &[_], _); _] = [
+        ("reader", &["check"], 0),
+        ("reader", &["check", "--require-index"], 2),
+        ("publisher", &["publish", "--prune"], 2),
+        ("publisher", &["index", "forget", "github.com/acme/shop"], 2),
+        ("auditor", &["index", "status"], 2),
+        ("auditor", &["index", "duplicates"], 2),
+    ];
+    for (user, arguments, code) in cases {
+        let outcome = web.run(&index.url(user), arguments);
+        let requests = outcome.stderr.matches("`gantrycd-ls index init`").count();
+        assert_eq!((outcome.code, requests), (code, 1), "{outcome:?}");
+    }
+    let command = web.command(&index.url("reader"));
+    IndexEditor::start_with(command, &web, json!({}), "live/web/main.tf")
+        .expect_state("unreachable");
+    assert_eq!(index.sql("table stack order by id"), stacks);
+
     migrate(&index);
-    assert_eq!((before.code, before.stdout), (0, duplicates().stdout));
+    let published = web.run(&index.url("publisher"), &["publish"]).stdout;
+    assert!(published.starts_with("live/web  published"), "{published}");
 }
 
 /// One release mistook a password for the name of an object, and both cached and published its

@@ -26,15 +26,11 @@ pub struct ListedStack {
     pub published_at: SystemTime,
 }
 
-/// Builds the SQL that lists all stacks with their repositories. `stacks` is the table or view to
-/// read.
-fn stacks_statement(stacks: &str) -> String {
-    format!(
-        "select r.name as repository, r.hidden, s.*
-         from gantrycd_index.{stacks} s join gantrycd_index.repository r on r.id = s.repository_id
-         order by r.name, s.name, s.instance"
-    )
-}
+/// Lists all stacks with their repositories.
+const STACKS: &str = "
+select r.name as repository, r.hidden, s.*
+from gantrycd_index.located_stack s join gantrycd_index.repository r on r.id = s.repository_id
+order by r.name, s.name, s.instance";
 
 /// Finds the keys that appear in more than one stack. This only reads primary key columns, because
 /// adding a join would make it several times slower.
@@ -42,36 +38,22 @@ const SHARED_KEYS: &str = "
 select identity_key from gantrycd_index.resource_index
 group by identity_key having min(stack_id) <> max(stack_id)";
 
-/// Builds the SQL that reads the claims for the keys in `$1`. It returns the same columns as the
-/// `visible_resource` view, but doesn't mask hidden repositories.
-fn claims_statement(has_backends: bool) -> String {
-    let (stacks, backend_key) = if has_backends {
-        ("current_stack", "s.backend_key")
-    } else {
-        ("stack", "null::uuid")
-    };
-    format!(
-        "select i.*, false as is_lookup, s.stack_key, s.state_key, {backend_key} as backend_key,
-           least(s.published_at, s.read_at) as published_at, r.contact, r.name as repository,
-           s.name as stack, s.instance, s.commit_id, r.links
-         from gantrycd_index.resource_index i
-         join gantrycd_index.{stacks} s on s.id = i.stack_id
-         join gantrycd_index.repository r on r.id = s.repository_id
-         where i.identity_key = any($1) and i.type <> $2
-         order by r.name, s.name, s.instance, i.address"
-    )
-}
+/// Reads the claims for the keys in `$1`. It returns the same columns as the `visible_resource`
+/// view, but doesn't mask hidden repositories.
+const CLAIMS: &str = "
+select i.*, false as is_lookup, s.stack_key, s.state_key, s.backend_key,
+  least(s.published_at, s.read_at) as published_at, r.contact, r.name as repository,
+  s.name as stack, s.instance, s.commit_id, r.links
+from gantrycd_index.resource_index i
+join gantrycd_index.current_stack s on s.id = i.stack_id
+join gantrycd_index.repository r on r.id = s.repository_id
+where i.identity_key = any($1) and i.type <> $2
+order by r.name, s.name, s.instance, i.address";
 
 impl IndexConnection {
     /// Lists all published stacks, sorted by repository and name.
     pub async fn list_stacks(&self) -> Result<Vec<ListedStack>, IndexError> {
-        let has_backends = self.supports_backend_keys().await?;
-        let statement = stacks_statement(if has_backends {
-            "located_stack"
-        } else {
-            "stack"
-        });
-        let rows = self.query(&statement, &[]).await?;
+        let rows = self.query(STACKS, &[]).await?;
         let stacks = rows.iter().map(|row| {
             let name = match (row.try_get::<_, &str>("name")?, row.try_get("instance")?) {
                 (name, "") => sanitize(name),
@@ -83,7 +65,7 @@ impl IndexConnection {
                 is_hidden: row.try_get("hidden")?,
                 name,
                 state_key: IndexKey(row.try_get("state_key")?),
-                backend_key: decode_backend_key(row),
+                backend_key: decode_backend_key(row)?,
                 published_at: published_at.min(row.try_get("read_at")?),
             })
         });
@@ -98,7 +80,7 @@ impl IndexConnection {
         let keys: Vec<Uuid> = keys.collect::<Result<_, _>>()?;
         let rows = self
             .query(
-                &claims_statement(self.supports_backend_keys().await?),
+                CLAIMS,
                 &[(&keys, Type::UUID_ARRAY), (&STATE_TYPE, Type::TEXT)],
             )
             .await?;

@@ -43,6 +43,8 @@ pub enum IndexError {
     Denied(Box<str>),
     #[error("has no index yet (its owner must run `gantrycd-ls index init`)")]
     NoSchema,
+    #[error("has an outdated index (its owner must run `gantrycd-ls index init` to upgrade it)")]
+    OlderSchema,
     #[error("has an index that needs a newer gantrycd-ls")]
     NewerSchema,
     /// The transaction conflicted with another one, so retrying it may succeed.
@@ -111,9 +113,19 @@ fn choose_timeout(name: &str, default: Duration) -> Duration {
 }
 
 impl IndexConnection {
-    /// Connects to the index and authenticates. `answer_timeout` limits how long each subsequent
-    /// statement may take.
+    /// Connects to the index, authenticates, and checks that its schema has been migrated.
+    /// `answer_timeout` limits how long each statement may take.
     pub async fn open(server: &IndexServer, answer_timeout: Duration) -> Result<Self, IndexError> {
+        let connection = Self::open_unchecked(server, answer_timeout).await?;
+        connection.require_migrated_schema().await?;
+        Ok(connection)
+    }
+
+    /// Like [`Self::open`], but accepts a missing or outdated schema, so that it can be migrated.
+    pub async fn open_unchecked(
+        server: &IndexServer,
+        answer_timeout: Duration,
+    ) -> Result<Self, IndexError> {
         let limit = choose_timeout("CONNECT", server.connect_timeout());
         let (client, task) = timeout(limit, log_in(server))
             .await

@@ -35,8 +35,7 @@ pub struct PublishedVersion {
 }
 
 impl IndexQuery {
-    /// Returns the SQL that looks up `keys` (`$1`), excluding `own_stacks` (`$2`). It selects `*`
-    /// so that it works with every version of the view.
+    /// Returns the SQL that looks up `keys` (`$1`), excluding `own_stacks` (`$2`).
     pub fn statement() -> String {
         format!(
             "select * from gantrycd_index.visible_resource \
@@ -98,7 +97,7 @@ impl IndexConnection {
     }
 
     /// Returns every published version of the given states, including copies that share their
-    /// lineage. Requires [`Self::supports_backend_keys`].
+    /// lineage.
     pub async fn find_versions(
         &self,
         states: &[IndexKey],
@@ -113,7 +112,7 @@ impl IndexConnection {
             Ok(PublishedVersion {
                 stack_key: IndexKey(row.try_get("stack_key")?),
                 state_key: IndexKey(row.try_get("state_key")?),
-                backend_key: decode_backend_key(row),
+                backend_key: decode_backend_key(row)?,
                 serial: serial.try_into().unwrap_or_default(),
             })
         });
@@ -163,10 +162,9 @@ pub(super) fn decode_rows(rows: &[Row]) -> Result<Vec<IndexRow>, IndexError> {
     rows.map_err(|error| IndexError::Failed(error.to_string().into()))
 }
 
-/// Reads the `backend_key` column. Returns `None` if it is null or missing, as it is in schema
-/// version 1.
-pub(super) fn decode_backend_key(row: &Row) -> Option<IndexKey> {
-    row.try_get("backend_key").ok().map(IndexKey)
+/// Reads the `backend_key` column, which is null if the stack's backend address is unknown.
+pub(super) fn decode_backend_key(row: &Row) -> Result<Option<IndexKey>, tokio_postgres::Error> {
+    Ok(row.try_get::<_, Option<Uuid>>("backend_key")?.map(IndexKey))
 }
 
 /// Decodes database rows, sharing one [`IndexStack`] among all rows from the same stack.
@@ -210,7 +208,7 @@ impl RowDecoder {
         let stack = Arc::new(IndexStack {
             stack_key: IndexKey(keys.0),
             state_key: IndexKey(keys.1),
-            backend_key: decode_backend_key(row),
+            backend_key: decode_backend_key(row)?,
             published_at: row.try_get("published_at")?,
             contact: text("contact")?,
             repository: text("repository")?,

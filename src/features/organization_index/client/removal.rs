@@ -79,7 +79,7 @@ impl IndexConnection {
     }
 
     /// Removes the stacks left behind under a repository's former name, and returns
-    /// `STACK in REPOSITORY` for each. Requires [`Self::supports_backend_keys`].
+    /// `STACK in REPOSITORY` for each.
     pub async fn prune_old_names(
         &self,
         publisher: &PublishSource,

@@ -15,9 +15,6 @@ const MIGRATIONS: [&str; 2] = [
 
 pub const SCHEMA_VERSION: i32 = MIGRATIONS.len() as i32;
 
-/// The first schema version with the `current_stack` and `visible_state` views.
-const VERSION_WITH_BACKENDS: i32 = 2;
-
 /// The roles that the schema grants access to. PostgreSQL roles are server-wide, so they may
 /// already exist for another database.
 const ROLES: [&str; 3] = ["gantrycd_reader", "gantrycd_publisher", "gantrycd_auditor"];
@@ -60,10 +57,13 @@ impl IndexConnection {
         self.read_version("version").await
     }
 
-    /// Whether the schema is recent enough to tell which stacks share a backend address. If not, it
-    /// needs to be upgraded with `index init`.
-    pub async fn supports_backend_keys(&self) -> Result<bool, IndexError> {
-        Ok(self.schema_version().await? >= VERSION_WITH_BACKENDS)
+    /// Fails with `OlderSchema` if the index hasn't been migrated to the schema that our queries
+    /// need.
+    pub(super) async fn require_migrated_schema(&self) -> Result<(), IndexError> {
+        if self.schema_version().await? < SCHEMA_VERSION {
+            return Err(IndexError::OlderSchema);
+        }
+        Ok(())
     }
 
     /// Fails with `NewerSchema` if this release is too old to write to the index.
