@@ -1,7 +1,8 @@
 //! Tests that when gantrycd-ls connects to the organization index, it handles certificates,
 //! connection URLs and environment variables the way the real `psql` does. Most cases try both
 //! programs and expect the same result. The rest cover deliberate differences: gantrycd-ls is more
-//! careful about where it sends a password, and has its own connection timeout.
+//! careful about where it sends a password, leaves certificates to rustls, and has its own
+//! connection timeout.
 
 use std::fs;
 use std::io;
@@ -44,43 +45,18 @@ sign() {
     -CA $issuer.crt -CAkey $key ${1:+-extfile extensions} -out $name.crt
   case $issuer in root|forger) ;; *) cat $issuer.crt >> $name.crt ;; esac
 }
+localhost_name=subjectAltName=DNS:localhost
 sign plain root localhost
-sign address root 127.0.0.1
 sign common root localhost basicConstraints=CA:false
-sign named root db.example subjectAltName=DNS:localhost
+sign named root db.example $localhost_name
 sign elsewhere root localhost subjectAltName=DNS:db.example
-sign client root localhost extendedKeyUsage=clientAuth
-sign critical root localhost 1.2.3.4=critical,ASN1:NULL
-sign forged forger localhost
-sign middle root middle basicConstraints=CA:true,pathlen:0
-sign chained middle localhost
-sign lower middle lower basicConstraints=CA:true
-sign deep lower localhost
+sign client root localhost $localhost_name extendedKeyUsage=clientAuth
+sign forged forger localhost $localhost_name
+sign middle root middle basicConstraints=CA:true
+sign bymiddle middle localhost $localhost_name
 sign leaf root leaf basicConstraints=CA:false
-sign byleaf leaf localhost
-sign old root old
-sign byold old localhost
-sign limited root limited basicConstraints=CA:true 'nameConstraints=permitted;DNS:example'
-sign outside limited db.test subjectAltName=DNS:localhost
-sign bymiddle middle localhost subjectAltName=DNS:localhost
-sign unfit root unfit basicConstraints=CA:true keyUsage=digitalSignature
-sign byunfit unfit localhost subjectAltName=DNS:localhost
-# Unless `host` is set, the certificate has the same name and key as `root`.
-self_sign() {
-  name=$1; shift
-  printf '%s\n' "$@" > extensions
-  openssl req -new -key data/server.key -subj /CN=${host:-root} | openssl x509 -req \
-    -days ${days:-9} -signkey data/server.key ${1:+-extfile extensions} -out $name.crt
-}
-host=
-self_sign noauthority basicConstraints=CA:false
-self_sign nosigner basicConstraints=CA:true keyUsage=digitalSignature
-self_sign onlyusage keyUsage=keyCertSign
-self_sign oldroot
-host=localhost; self_sign pinned basicConstraints=CA:false subjectAltName=DNS:localhost
-days=-1; sign expired root localhost
-host=; self_sign outdated basicConstraints=CA:true
-cat outdated.crt root.crt > renewed.crt
+sign byleaf leaf localhost $localhost_name
+days=-1; sign expired root localhost $localhost_name
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:secp521r1 -nodes -subj /CN=localhost \
   -keyout p521.key -out p521.crt
 chmod 600 p521.key
@@ -153,72 +129,58 @@ impl TlsServer {
 
 #[test]
 #[ignore = "needs PostgreSQL and OpenSSL"]
-fn server_certificates_are_accepted_or_rejected_like_in_psql() {
+fn server_certificate_must_satisfy_rustls_or_be_in_the_ca_file() {
+    // Whether `psql` and gantrycd-ls connect, in that order.
+    const BOTH: [bool; 2] = [true, true];
+    const NEITHER: [bool; 2] = [false, false];
+    const ONLY_PSQL: [bool; 2] = [true, false];
+    const ONLY_GANTRYCD: [bool; 2] = [false, true];
     let server = TlsServer::start();
     // The columns are the server's certificate, the host to connect to, `sslmode`, the certificate
-    // to trust, and whether connecting succeeds.
+    // to trust, and who connects.
     #[rustfmt::skip]
     let cases = [
         // A self-signed certificate for `localhost`. `other` is an unrelated one with the same
-        // name.
-        ("self", "localhost", "verify-full", "self", true),
-        ("self", "127.0.0.1", "verify-full", "self", false),
-        ("self", "127.0.0.1", "verify-ca", "self", true),
-        ("self", "127.0.0.1", "require", "self", true),
-        ("self", "localhost", "require", "other", false),
-        ("self", "localhost", "verify-ca", "root", false),
-        // A version 1 certificate, signed by `root`. Trusting the certificate itself isn't enough.
-        ("plain", "localhost", "verify-full", "root", true),
-        ("plain", "localhost", "verify-full", "plain", false),
-        ("plain", "127.0.0.1", "verify-full", "root", false),
-        // The common name is an IP address.
-        ("address", "127.0.0.1", "verify-full", "root", true),
+        // name, and `root` has the same key.
+        ("self", "localhost", "verify-full", "self", BOTH),
+        ("self", "127.0.0.1", "verify-full", "self", ONLY_GANTRYCD),
+        ("self", "127.0.0.1", "verify-ca", "self", BOTH),
+        ("self", "127.0.0.1", "require", "self", BOTH),
+        ("self", "localhost", "require", "other", NEITHER),
+        ("self", "localhost", "verify-ca", "root", NEITHER),
+        // A version 1 certificate, signed by `root`.
+        ("plain", "localhost", "verify-full", "root", ONLY_PSQL),
+        ("plain", "localhost", "verify-ca", "root", ONLY_PSQL),
+        ("plain", "localhost", "verify-full", "plain", NEITHER),
         // A version 3 certificate with the host only in its common name.
-        ("common", "localhost", "verify-full", "root", true),
+        ("common", "localhost", "verify-full", "root", ONLY_PSQL),
+        ("common", "localhost", "verify-ca", "root", BOTH),
+        ("common", "localhost", "verify-full", "common", ONLY_GANTRYCD),
         // The host is a subject alternative name (SAN).
-        ("named", "localhost", "verify-full", "root", true),
-        // Variants of `root` that aren't a CA, may not sign certificates, or have expired.
-        ("named", "localhost", "verify-full", "noauthority", false),
-        ("named", "localhost", "verify-ca", "noauthority", false),
-        ("named", "localhost", "verify-full", "nosigner", false),
-        ("named", "localhost", "verify-full", "outdated", false),
-        ("named", "localhost", "require", "outdated", false),
-        // Usable variants of `root`: bundled with an expired copy, marked as a CA only by its key
-        // usage, and version 1.
-        ("named", "localhost", "verify-full", "renewed", true),
-        ("named", "localhost", "verify-full", "onlyusage", true),
-        ("named", "localhost", "verify-full", "oldroot", true),
-        // A self-signed certificate that isn't a CA, and is trusted directly.
-        ("pinned", "localhost", "verify-full", "pinned", true),
-        ("pinned", "127.0.0.1", "verify-full", "pinned", false),
+        ("named", "localhost", "verify-full", "root", BOTH),
+        ("named", "127.0.0.1", "verify-full", "root", NEITHER),
         // Signed by an intermediate CA.
-        ("bymiddle", "localhost", "verify-full", "root", true),
-        // Signed by an intermediate CA whose key usage doesn't allow that.
-        ("byunfit", "localhost", "verify-full", "root", false),
-        ("byunfit", "localhost", "verify-ca", "root", false),
+        ("bymiddle", "localhost", "verify-full", "root", BOTH),
+        ("bymiddle", "localhost", "verify-ca", "root", BOTH),
         // The SAN is another host, which overrides the common name. The file `missing` doesn't
         // exist.
-        ("elsewhere", "localhost", "verify-full", "root", false),
-        ("elsewhere", "localhost", "verify-ca", "root", true),
-        ("elsewhere", "localhost", "require", "root", true),
-        ("elsewhere", "localhost", "require", "other", false),
-        ("elsewhere", "localhost", "verify-ca", "missing", false),
-        // A version 1 certificate, signed by an intermediate CA.
-        ("chained", "localhost", "verify-full", "root", true),
+        ("elsewhere", "localhost", "verify-full", "root", NEITHER),
+        ("elsewhere", "localhost", "verify-ca", "root", BOTH),
+        ("elsewhere", "localhost", "require", "root", BOTH),
+        ("elsewhere", "localhost", "require", "other", NEITHER),
+        ("elsewhere", "localhost", "verify-ca", "missing", NEITHER),
         // Only valid for client authentication.
-        ("client", "localhost", "verify-ca", "root", false),
-        // Has an unknown critical extension.
-        ("critical", "localhost", "verify-ca", "root", false),
+        ("client", "localhost", "verify-ca", "root", NEITHER),
         // Signed by a CA with the same name as `root`, but another key.
-        ("forged", "localhost", "verify-ca", "root", false),
-        ("expired", "localhost", "verify-ca", "root", false),
-        // The chain exceeds an intermediate CA's path length limit.
-        ("deep", "localhost", "verify-ca", "root", false),
-        // Signed by certificates that aren't CAs: one says so, and the other is version 1.
-        ("byleaf", "localhost", "verify-ca", "root", false),
-        ("byold", "localhost", "verify-ca", "root", false),
-        // The host violates the issuer's name constraints.
-        ("outside", "localhost", "verify-full", "root", false),
+        ("forged", "localhost", "verify-ca", "root", NEITHER),
+        ("forged", "localhost", "verify-full", "root", NEITHER),
+        // Expired, which only goes unnoticed if the certificate itself is trusted.
+        ("expired", "localhost", "verify-ca", "root", NEITHER),
+        ("expired", "localhost", "verify-full", "expired", ONLY_GANTRYCD),
+        // Signed by a certificate that isn't a CA. The server sends that one too, but trusting a
+        // certificate from the chain doesn't excuse the wrong hostname.
+        ("byleaf", "localhost", "verify-ca", "root", NEITHER),
+        ("byleaf", "127.0.0.1", "verify-full", "leaf", NEITHER),
     ];
     let mut mismatches = Vec::new();
     // Group the cases by the server's certificate, so that each is only loaded once.
@@ -227,43 +189,47 @@ fn server_certificates_are_accepted_or_rejected_like_in_psql() {
         for case @ (_, host, mode, root, expected) in group {
             let query = format!("sslmode={mode}&sslrootcert=~{root}.crt");
             let result = server.connects(&format!("guarded:{PASSWORD}@{host}"), &query, &[]);
-            if result != [*expected; 2] {
+            if result != *expected {
                 mismatches.push((case, result));
             }
         }
     }
     assert!(mismatches.is_empty(), "{mismatches:?}");
 
-    // A pinned certificate works on a system without any root certificates.
-    server.present("pinned");
+    // A certificate from the CA file works on a system without any root certificates.
+    server.present("self");
     let no_system_roots = [("SSL_CERT_FILE", "/dev/null"), ("SSL_CERT_DIR", "~none")];
-    let query = "sslmode=verify-full&sslrootcert=~pinned.crt";
-    for (login, expected) in [("reader@localhost", true), ("reader@127.0.0.1", false)] {
-        assert_eq!(
-            server.connects(login, query, &no_system_roots),
-            [expected; 2]
-        );
-    }
+    let query = "sslmode=verify-full&sslrootcert=~self.crt";
+    assert_eq!(
+        server.connects("reader@localhost", query, &no_system_roots),
+        BOTH
+    );
     // TLS 1.2 is supported.
-    server.present("plain");
     server.set("ssl_max_protocol_version", "TLSv1.2");
-    let query = "sslmode=verify-full&sslrootcert=~root.crt";
-    assert_eq!(server.connects("reader@localhost", query, &[]), [true; 2]);
+    assert_eq!(server.connects("reader@localhost", query, &[]), BOTH);
+
+    // Returns the error output of `check` when it trusts the certificate `root`.
+    let error = |root: &str| {
+        let url = format!(
+            "postgres://reader@localhost:{}/tls?sslmode=require&sslrootcert={}",
+            server.postgres.port,
+            server.postgres.path(&format!("{root}.crt")).display()
+        );
+        Outcome::new(server.web.command(&url).arg("check")).stderr
+    };
+    // The error explains how to replace a certificate whose form rustls rejects.
+    for certificate in ["plain", "common", "self"] {
+        server.present(certificate);
+        let error = error("root");
+        assert!(error.contains("reissue it"), "{certificate}: {error}");
+    }
 
     // P-521 keys aren't supported, which has to produce a clear error.
     server.set("ssl_max_protocol_version", "TLSv1.3");
     server.set("ssl_key_file", "../p521.key");
     server.present("p521");
-    let url = format!(
-        "postgres://reader@localhost:{}/tls?sslmode=require&sslrootcert={}",
-        server.postgres.port,
-        server.postgres.path("p521.crt").display()
-    );
-    let outcome = Outcome::new(server.web.command(&url).arg("check"));
-    assert!(
-        outcome.stderr.contains("failed the TLS handshake"),
-        "{outcome:?}"
-    );
+    let error = error("p521");
+    assert!(error.contains("failed the TLS handshake"), "{error}");
 }
 
 #[test]

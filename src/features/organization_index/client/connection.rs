@@ -37,6 +37,12 @@ pub enum IndexError {
     Unreachable(Box<str>),
     #[error("is not trusted ({0})")]
     Untrusted(Box<str>),
+    /// rustls rejects the certificate's form, although `psql` may accept it.
+    #[error(
+        "has an unsupported certificate ({0}: reissue it as X.509 version 3 with the host in \
+         `subjectAltName`, and add it to the `sslrootcert` file if it is self-signed)"
+    )]
+    UnsupportedCertificate(Box<str>),
     #[error("failed the TLS handshake ({0})")]
     Handshake(Box<str>),
     #[error("denied access ({0})")]
@@ -68,19 +74,30 @@ impl IndexError {
     }
 }
 
+impl From<&CertificateError> for IndexError {
+    fn from(error: &CertificateError) -> Self {
+        match error {
+            CertificateError::UnknownIssuer => Self::Untrusted(
+                format!("its certificate doesn't chain to a trusted root: {error}").into(),
+            ),
+            CertificateError::NotValidForNameContext { presented, .. } if presented.is_empty() => {
+                Self::UnsupportedCertificate("no alternative names".into())
+            }
+            CertificateError::Other(cause) => {
+                Self::UnsupportedCertificate(sanitize(&cause.to_string()))
+            }
+            _ => Self::Untrusted(sanitize(&error.to_string())),
+        }
+    }
+}
+
 impl From<tokio_postgres::Error> for IndexError {
     fn from(error: tokio_postgres::Error) -> Self {
         if let Some(cause) = tls_error(&error) {
             let rustls::Error::InvalidCertificate(reason) = cause else {
                 return Self::Handshake(sanitize(&cause.to_string()));
             };
-            let text = match reason {
-                CertificateError::UnknownIssuer | CertificateError::Other(_) => {
-                    format!("its certificate doesn't chain to a trusted root: {reason}")
-                }
-                _ => reason.to_string(),
-            };
-            return Self::Untrusted(sanitize(&text));
+            return Self::from(reason);
         }
         let Some(reported) = error.as_db_error() else {
             let cause = error.source().map(ToString::to_string);

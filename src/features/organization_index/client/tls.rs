@@ -1,10 +1,8 @@
 //! Verifies the TLS certificate of the PostgreSQL server that hosts the organization index.
 //!
-//! Private databases often use certificates that `psql` accepts but rustls rejects, such as
-//! self-signed ones. We therefore run the standard verification first, and fall back to `psql`'s
-//! rules for certificates that chain to the user's own root certificate file.
-
-mod certificate;
+//! rustls decides, with one exception: private databases often use a self-signed certificate, which
+//! rustls rejects, so we also accept a certificate that is itself in the user's root certificate
+//! file.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -14,24 +12,19 @@ use rustls::client::verify_server_cert_signed_by_trust_anchor;
 use rustls::crypto::{self, WebPkiSupportedAlgorithms};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
-use rustls::server::ParsedCertificate;
-use rustls::{
-    CertificateError, ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme,
-};
+use rustls::{ClientConfig, DigitallySignedStruct, Error, RootCertStore, SignatureScheme};
 use rustls_platform_verifier::Verifier;
 use tokio_postgres_rustls::MakeRustlsConnect;
 
 use super::IndexError;
 use super::password_file::psql_file;
-use certificate::Certificate;
 
 /// The `sslmode` values that use TLS. All of them verify who signed the certificate.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum TlsMode {
     /// Accepts any host name, but only trusts the root certificate file, not the system's roots.
     VerifyCa,
-    /// Verifies the host name, unless the root certificate file contains the server's own
-    /// self-signed certificate.
+    /// Like `VerifyFull`, except that the login may use channel binding instead of the host name.
     Require,
     VerifyFull,
 }
@@ -80,19 +73,11 @@ pub(super) fn new_connector(
     )]
     let crypto = Arc::new(crypto::ring::default_provider());
     let config = || {
-        let authorities = current_authorities(roots, UnixTime::now());
         let platform = (mode != TlsMode::VerifyCa)
-            .then(|| Verifier::new_with_extra_roots(authorities.clone(), crypto.clone()));
-        let platform = match platform {
-            // A system without root certificates can still trust the server's own certificate from
-            // the file.
-            Some(Err(_)) if authorities.is_empty() && !roots.is_empty() => None,
-            platform => platform.transpose()?,
-        };
+            .then(|| Verifier::new_with_extra_roots(roots.to_vec(), crypto.clone()));
         let verifier = ServerVerifier {
-            mode,
             roots: roots.to_vec(),
-            platform,
+            platform: platform.transpose()?,
             algorithms: crypto.signature_verification_algorithms,
         };
         let builder = ClientConfig::builder_with_provider(crypto);
@@ -105,79 +90,14 @@ pub(super) fn new_connector(
         .map_err(|error| IndexError::Untrusted(error.to_string().into()))
 }
 
-/// Selects the certificates that are allowed to sign others at time `now`, and keeps any that we
-/// can't parse for rustls to judge.
-///
-/// We have to filter them ourselves, because rustls trusts a root regardless of its validity period
-/// and constraints, and ignores an intermediate's key usage.
-fn current_authorities<'a>(
-    certificates: &[CertificateDer<'a>],
-    now: UnixTime,
-) -> Vec<CertificateDer<'a>> {
-    let may_sign = |bytes: &&CertificateDer| {
-        Certificate::parse(bytes).is_none_or(|it| it.is_current_authority(now))
-    };
-    certificates.iter().filter(may_sign).cloned().collect()
-}
-
-/// Verifies a server's certificate by the Web PKI rules first. If that fails, a certificate that
-/// chains to the user's own roots may still pass by `psql`'s rules, which allow self-signed
-/// certificates, X.509 version 1, and a host name that only appears in `CN`.
+/// Accepts the certificates in `roots` themselves, and leaves all others to rustls.
 #[derive(Debug)]
 struct ServerVerifier {
-    mode: TlsMode,
     roots: Vec<CertificateDer<'static>>,
-    /// The standard verifier, which trusts the system's roots and the certificate authorities among
-    /// `roots`. `None` for [`TlsMode::VerifyCa`], or if there are neither.
+    /// The standard verifier, which trusts both `roots` and the system's roots, and checks the host
+    /// name. `None` for [`TlsMode::VerifyCa`].
     platform: Option<Verifier>,
     algorithms: WebPkiSupportedAlgorithms,
-}
-
-impl ServerVerifier {
-    fn verify_without_name(
-        &self,
-        end_entity: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        now: UnixTime,
-    ) -> Result<(), Error> {
-        let mut roots = RootCertStore::empty();
-        roots.add_parsable_certificates(current_authorities(&self.roots, now));
-        let parsed = end_entity.try_into()?;
-        let algorithms = self.algorithms.all;
-        verify_server_cert_signed_by_trust_anchor(&parsed, &roots, intermediates, now, algorithms)
-    }
-
-    /// Verifies the server's certificate by `psql`'s rules. Returns `None` if the certificate isn't
-    /// usable or doesn't chain to one of `roots`.
-    fn verify_as_psql(
-        &self,
-        end_entity: &CertificateDer<'_>,
-        intermediates: &[CertificateDer<'_>],
-        host: &ServerName<'_>,
-        now: UnixTime,
-    ) -> Option<Result<(), Error>> {
-        let server = Certificate::parse(end_entity).filter(|it| it.is_usable(now))?;
-        let parse_usable = |certificates: &[CertificateDer<'_>]| {
-            let parsed = certificates.iter().filter_map(Certificate::parse);
-            parsed.filter(|it| it.is_usable(now)).collect::<Vec<_>>()
-        };
-        let roots = parse_usable(&self.roots);
-        let intermediates = parse_usable(intermediates);
-        let is_pinned = server.is_self_issued() && roots.contains(&server);
-        if !is_pinned && !server.leads_to(&roots, &intermediates, self.algorithms.all) {
-            return None;
-        }
-        let needs_name = match self.mode {
-            TlsMode::VerifyCa => false,
-            TlsMode::Require => !is_pinned,
-            TlsMode::VerifyFull => true,
-        };
-        Some(if needs_name {
-            server.verify_name(host).map_err(Error::from)
-        } else {
-            Ok(())
-        })
-    }
 }
 
 impl ServerCertVerifier for ServerVerifier {
@@ -189,20 +109,26 @@ impl ServerCertVerifier for ServerVerifier {
         ocsp_response: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let signers = current_authorities(intermediates, now);
-        let result = match &self.platform {
-            Some(platform) => platform
-                .verify_server_cert(end_entity, &signers, host, ocsp_response, now)
-                .map(drop),
-            None => self.verify_without_name(end_entity, &signers, now),
-        };
-        let result = result.or_else(|error| match error {
-            Error::InvalidCertificate(CertificateError::Revoked) => Err(error),
-            _ => self
-                .verify_as_psql(end_entity, intermediates, host, now)
-                .unwrap_or(Err(error)),
-        });
-        result.map(|()| ServerCertVerified::assertion())
+        // The user trusts this very certificate, so its names and dates don't matter. The server
+        // still has to sign the handshake with the matching private key.
+        if self.roots.iter().any(|root| root == end_entity) {
+            return Ok(ServerCertVerified::assertion());
+        }
+        if let Some(platform) = &self.platform {
+            return platform.verify_server_cert(
+                end_entity,
+                intermediates,
+                host,
+                ocsp_response,
+                now,
+            );
+        }
+        let mut roots = RootCertStore::empty();
+        roots.add_parsable_certificates(self.roots.iter().cloned());
+        let parsed = end_entity.try_into()?;
+        let algorithms = self.algorithms.all;
+        verify_server_cert_signed_by_trust_anchor(&parsed, &roots, intermediates, now, algorithms)?;
+        Ok(ServerCertVerified::assertion())
     }
 
     fn verify_tls12_signature(
@@ -211,22 +137,7 @@ impl ServerCertVerifier for ServerVerifier {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        // rustls can't read the key from an X.509 version 1 certificate, so we check those
-        // ourselves.
-        if ParsedCertificate::try_from(certificate).is_ok() {
-            return crypto::verify_tls12_signature(message, certificate, signed, &self.algorithms);
-        }
-        let server = Certificate::parse(certificate).ok_or(CertificateError::BadEncoding)?;
-        let mut algorithms = self
-            .algorithms
-            .mapping
-            .iter()
-            .filter(|(scheme, _)| *scheme == signed.scheme)
-            .flat_map(|(_, algorithms)| *algorithms);
-        algorithms
-            .any(|algorithm| server.has_signed(*algorithm, message, signed.signature()))
-            .then(HandshakeSignatureValid::assertion)
-            .ok_or(CertificateError::BadSignature.into())
+        crypto::verify_tls12_signature(message, certificate, signed, &self.algorithms)
     }
 
     fn verify_tls13_signature(
@@ -235,12 +146,7 @@ impl ServerCertVerifier for ServerVerifier {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        let key = match ParsedCertificate::try_from(certificate) {
-            Ok(parsed) => Some(parsed.subject_public_key_info()),
-            Err(_) => Certificate::parse(certificate).and_then(|it| it.public_key()),
-        };
-        let key = key.ok_or(CertificateError::BadEncoding)?;
-        crypto::verify_tls13_signature_with_raw_key(message, &key, signed, &self.algorithms)
+        crypto::verify_tls13_signature(message, certificate, signed, &self.algorithms)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
