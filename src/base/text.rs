@@ -484,11 +484,6 @@ mod tests {
         assert_eq!(source.invalid_offsets(), [5]);
         assert_eq!(
             Source::from_bytes(b"\xff\xfea\0").unwrap_err(),
-            DecodeError::Utf16,
-            "with a byte order mark"
-        );
-        assert_eq!(
-            Source::from_bytes(b"a\0b\0").unwrap_err(),
             DecodeError::Utf16
         );
     }

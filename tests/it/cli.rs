@@ -486,7 +486,7 @@ fn a_directory_with_only_an_empty_state_is_an_error() {
 #[test]
 fn a_directory_with_only_utf_16_files_is_an_error() {
     let example = Example::empty();
-    let utf16 = "resource \"a\" \"b\" {}\n".encode_utf16();
+    let utf16 = "\u{feff}resource \"a\" \"b\" {}\n".encode_utf16();
     let utf16: Vec<_> = utf16.flat_map(u16::to_le_bytes).collect();
     example.write("a/main.tf", &utf16);
     let message = "warning: main.tf: the file is UTF-16; save it as UTF-8\n\

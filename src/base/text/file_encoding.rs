@@ -20,13 +20,12 @@ pub enum FileEncoding {
 }
 
 impl FileEncoding {
-    /// Detects the encoding from the start of a file. Without a byte order mark, the file is taken
-    /// to be UTF-16 if its first four bytes alternate between zero and nonzero.
+    /// Detects the encoding from a file's byte order mark. A file without one is UTF-8.
     pub fn detect(head: &[u8]) -> Self {
         match head {
             [0xef, 0xbb, 0xbf, ..] => Self::MarkedUtf8,
-            [0xff, 0xfe, ..] | [1..=255, 0, 1..=255, 0, ..] => Self::Utf16Le,
-            [0xfe, 0xff, ..] | [0, 1..=255, 0, 1..=255, ..] => Self::Utf16Be,
+            [0xff, 0xfe, ..] => Self::Utf16Le,
+            [0xfe, 0xff, ..] => Self::Utf16Be,
             _ => Self::Utf8,
         }
     }
@@ -109,10 +108,9 @@ mod tests {
     }
 
     #[test]
-    fn utf16_needs_no_byte_order_mark() {
-        assert_eq!(*to_utf8(b"{\0}\0"), *b"{}");
-        assert_eq!(*to_utf8(b"\0{\0}"), *b"{}");
-        assert_eq!(FileEncoding::detect(b"\0\0\0\0"), Utf8);
+    fn file_without_a_byte_order_mark_is_utf8() {
+        assert_eq!(FileEncoding::detect(b"{\0}\0"), Utf8);
+        assert_eq!(FileEncoding::detect(b"\0{\0}"), Utf8);
     }
 
     #[test]

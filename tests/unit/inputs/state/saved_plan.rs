@@ -91,10 +91,9 @@ fn formatting_encoding_and_chunk_size_do_not_affect_the_parsed_plan() {
     // The same plan, indented, with a byte order mark and Windows line ends.
     let pretty = format!("\u{feff}{:#}\n", plan(3)).replace('\n', "\r\n");
     let variants: [Vec<u8>; _] = [
-        // UTF-16, with and without a byte order mark.
+        // UTF-16, in both byte orders.
         pretty.encode_utf16().flat_map(u16::to_le_bytes).collect(),
         pretty.encode_utf16().flat_map(u16::to_be_bytes).collect(),
-        compact.encode_utf16().flat_map(u16::to_le_bytes).collect(),
         // A key with a JSON escape in it.
         compact
             .replace("resource_changes", "resource\\u005fchanges")

@@ -683,7 +683,7 @@ fn invalid_realm_is_not_reported_if_it_is_ephemeral_or_a_broken_file_may_overrid
               }
             }
         "#},
-        // The file is encoded in UTF-16, so it can't be read.
+        // The file is UTF-16 without a byte order mark, so it can't be parsed.
         "#- gantrycd.hcl\nv\0a\0r\0\n",
         // These variable files have an unclosed string or a missing value.
         "#- terraform.tfvars\nrealm = \"ok\n",
@@ -747,7 +747,7 @@ fn variable_default_is_not_checked_if_a_tfvars_file_is_unreadable() {
         Vec::from_iter(findings.iter().map(|it| it.code))
     };
     assert_eq!(codes(), ["malformed-realm"]);
-    // The file is encoded in UTF-16, so it can't be read.
+    // The file is UTF-16 without a byte order mark, so it can't be parsed.
     std::fs::write(fixture.path("terraform.tfvars"), b"\xff\xfer\0e\0").unwrap();
     assert_eq!(codes(), ["unreadable-file"]);
 }
