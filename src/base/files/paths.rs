@@ -8,16 +8,16 @@ use std::path::{Component, Path, PathBuf};
 
 /// Resolves `.` and `..` lexically, and converts separators to the platform's own. Paths must be
 /// normalized before they are compared byte by byte.
+///
+/// As in [Terraform](https://pkg.go.dev/path/filepath#Clean), a relative path keeps its leading
+/// `..` components, and the root is its own parent.
 pub fn normalize(path: &Path) -> PathBuf {
     let mut out = PathBuf::with_capacity(path.as_os_str().len());
     for component in path.components() {
         match component {
             Component::CurDir => {}
-            Component::ParentDir => {
-                if !out.pop() {
-                    out.push(component);
-                }
-            }
+            Component::ParentDir if out.file_name().is_some() => _ = out.pop(),
+            Component::ParentDir if out.has_root() => {}
             // Terraform expressions spell a Windows network share as `//host/share`.
             Component::Prefix(prefix) => {
                 out.push(prefix.as_os_str().to_string_lossy().replace('/', "\\"))
@@ -38,23 +38,13 @@ pub fn path_text(path: &Path) -> Cow<'_, str> {
     }
 }
 
-/// Simplifies a `/`-separated path by removing empty components and resolving `.` and `..`, as
-/// Terraform and its backends do. See <https://pkg.go.dev/path/filepath#Clean>.
+/// Applies [`normalize`] to a string, and formats the result as Terraform does: with `/`
+/// separators, and as `.` if nothing is left.
 pub fn clean_path(path: &str) -> String {
-    let root = if path.starts_with('/') { "/" } else { "" };
-    let mut parts: Vec<&str> = Vec::new();
-    for part in path.split('/') {
-        match part {
-            "" | "." => {}
-            ".." if parts.last().is_some_and(|last| *last != "..") => _ = parts.pop(),
-            ".." if !root.is_empty() => {}
-            part => parts.push(part),
-        }
+    match &*path_text(&normalize(Path::new(path))) {
+        "" => ".".into(),
+        clean => clean.into(),
     }
-    if root.is_empty() && parts.is_empty() {
-        return ".".into();
-    }
-    format!("{root}{}", parts.join("/"))
 }
 
 /// Returns the final component of a path, or an empty string if there is none or it isn't UTF-8.
@@ -91,4 +81,23 @@ fn strip_plain_root<'a>(root: &Path, path: &'a Path) -> Option<&'a str> {
     let below = below.strip_prefix('/')?;
     let is_plain = below.split('/').all(|name| !matches!(name, "" | "."));
     (is_plain && root.has_root()).then_some(below)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn paths_are_cleaned_as_in_terraform() {
+        for (path, expected) in [
+            ("", "."),
+            ("a/..", "."),
+            ("./a//b/./c/", "a/b/c"),
+            ("a/b/../../../c", "../c"),
+            ("../../a", "../../a"),
+            ("/../a/..", "/"),
+        ] {
+            assert_eq!(clean_path(path), expected, "{path}");
+        }
+    }
 }

@@ -7,7 +7,7 @@
 
 use std::sync::Arc;
 
-use gantrycd_base::files::normalize;
+use gantrycd_base::files::{clean_path, normalize};
 use gantrycd_language::eval::{Location, Value, ValueEntry, ValueOrigin};
 
 use crate::config::ConfigFile;
@@ -110,7 +110,7 @@ pub(super) fn read_passed_file(
     path: &Value,
 ) -> Option<Option<Arc<ConfigFile>>> {
     let path = path.as_text()?;
-    if let Some(file) = files.get(path.trim_start_matches("./")) {
+    if let Some(file) = files.get(&*clean_path(path)) {
         return file.clone().map(Some);
     }
     // Any other relative path would be resolved inside Terragrunt's cache, so we can't follow it.

@@ -11,7 +11,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use gantrycd_base::files::file_name;
+use gantrycd_base::files::{clean_path, file_name};
 use gantrycd_base::limits::Limit;
 use gantrycd_language::eval::{TextPiece, Value};
 
@@ -165,7 +165,7 @@ impl RootFiles {
     /// new file isn't added, because it contains nothing but the backend.
     fn apply_backend_generate(&mut self, context: &UnitContext, generate: &Value) {
         if let Some(name) = generate.entry_value("path").and_then(Value::as_text)
-            && let Err(gap) = self.apply_if_exists(name.trim_start_matches("./"), generate)
+            && let Err(gap) = self.apply_if_exists(&clean_path(name), generate)
         {
             context.add_gap(gap);
         }
@@ -207,7 +207,7 @@ impl RootFiles {
     fn target_name(&mut self, block: &LabeledBlock) -> Result<Option<String>, UnitGap> {
         let path = field(&block.value, "path").ok_or(UnitGap::UnknownGeneratedFile)?;
         let path = path.as_text().ok_or(UnitGap::UnknownGeneratedFile)?;
-        let name = path.trim_start_matches("./");
+        let name = &*clean_path(path);
         if !is_module_input(file_name(Path::new(name))) {
             return Ok(None);
         }

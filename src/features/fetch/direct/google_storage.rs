@@ -88,7 +88,12 @@ impl<'a> StorageBucket<'a> {
         if arguments.value("prefix")?.is_none_or(|it| it == "") {
             return Err(missing_argument("prefix"));
         }
-        let prefix = clean_prefix(&arguments.text("prefix", &[])?.unwrap_or_default());
+        let prefix = arguments.text("prefix", &[])?.unwrap_or_default();
+        // On Windows, cleaning would turn a backslash into `/`, which names another object.
+        if cfg!(windows) && prefix.contains('\\') {
+            return Err(DirectError::unsupported("`prefix` contains a backslash"));
+        }
+        let prefix = clean_prefix(&prefix);
         let key = read_key(arguments)?;
         let endpoint = find_endpoint(arguments, key.is_some())?;
         Ok(Self {

@@ -5,7 +5,7 @@
 //! because it may be generated before Terraform runs. Reading it is only an error if the scope is
 //! certain that it will still be missing.
 
-use std::path::{Component, Path};
+use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_base::files::clean_path;
@@ -32,7 +32,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             Some(directory) => Value::path(&directory.join(path)),
             None => Value::unknown(),
         };
-        let clean = absolute.as_text().map(clean_local_path);
+        let clean = absolute.as_text().map(clean_path);
         Ok(clean.map_or(absolute, |path| Value::text(&path)))
     }),
     fixed("basename", &[TEXT], TEXT, |_, args| {
@@ -47,7 +47,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     fixed("dirname", &[TEXT], TEXT, |_, args| {
         let path = text(&args[0])?;
         let end = path.rfind('/').map_or(0, |slash| slash + 1);
-        Ok(Value::text(&clean_local_path(&path[..end])))
+        Ok(Value::text(&clean_path(&path[..end])))
     }),
     fixed("file", &[PATH], TEXT, |evaluator, args| {
         let content = match read_file(evaluator, &args[0])? {
@@ -99,15 +99,6 @@ pub(super) const FUNCTIONS: &[Function] = &[
     ),
 ];
 
-/// Like [`clean_path`], but preserves the drive or network share in a Windows path.
-fn clean_local_path(path: &str) -> String {
-    let Some(Component::Prefix(volume)) = Path::new(path).components().next() else {
-        return clean_path(path);
-    };
-    let (volume, rest) = path.split_at(volume.as_os_str().len());
-    format!("{volume}{}", clean_path(rest))
-}
-
 /// Implements `fileset`. Returns `None` (unknown) for an unsupported pattern or an unavailable
 /// listing, and also if nothing matches, since the files may be created before Terraform runs.
 fn find_files(evaluator: &Evaluator<'_>, directory: &str, pattern: &str) -> Option<Value> {
@@ -128,7 +119,7 @@ fn find_files(evaluator: &Evaluator<'_>, directory: &str, pattern: &str) -> Opti
     } else {
         rest.split('/').count()
     };
-    let start = format!("{}/{prefix}", clean_local_path(directory));
+    let start = format!("{}/{prefix}", clean_path(directory));
     let paths = evaluator.scope.files_below(&start, depth)?;
     if !evaluator.reserve_values(paths.len()) {
         return None;
