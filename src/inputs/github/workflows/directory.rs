@@ -7,6 +7,8 @@
 
 use std::path::{Component, Path, PathBuf};
 
+use gantrycd_base::files::normalize;
+
 use super::shell::UNKNOWN;
 
 /// The directory that a command runs in, relative to the repository root.
@@ -88,17 +90,7 @@ impl CommandDirectory {
 /// Appends a relative path to a directory in the repository, resolving `.` and `..`. Returns `None`
 /// if the result is unknown or outside the repository.
 pub(super) fn join(directory: &Path, path: &str) -> Option<PathBuf> {
-    if path.contains(UNKNOWN) {
-        return None;
-    }
-    let mut joined = directory.to_path_buf();
-    for component in Path::new(path).components() {
-        match component {
-            Component::CurDir => {}
-            Component::Normal(name) => joined.push(name),
-            Component::ParentDir => joined.pop().then_some(())?,
-            Component::RootDir | Component::Prefix(_) => return None,
-        }
-    }
-    Some(joined)
+    let joined = normalize(&directory.join(path));
+    let is_inside = (joined.components()).all(|it| matches!(it, Component::Normal(_)));
+    (is_inside && !path.contains(UNKNOWN)).then_some(joined)
 }

@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use gantrycd_base::files::clean_path;
 use gantrycd_base::text::Source;
 use gantrycd_language::syntax::Expression;
 use regex::Regex;
@@ -340,7 +341,7 @@ impl<'a> JobRun<'a> {
             unknown_sources: calls.generated_files.clone(),
         };
         add_inputs(&mut stack, options, own, variables);
-        let plan_file = plan_file.map(|file| file.trim_start_matches("./").to_owned());
+        let plan_file = plan_file.map(|file| clean_path(&file));
         stack_calls.push(StackCall { stack, plan_file });
     }
 
