@@ -25,6 +25,7 @@ pub mod lazy_list;
 pub mod limits;
 pub mod pool;
 pub mod programs;
+pub mod proxy;
 pub mod text;
 pub mod versions;
 pub mod work;

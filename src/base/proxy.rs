@@ -1,38 +1,44 @@
-//! Chooses the proxy for requests to a state backend.
+//! Chooses the proxy for requests to a state backend or to GitHub.
 //!
 //! We interpret `HTTPS_PROXY` and `NO_PROXY` the way Go does, so that requests take the same route
-//! as they would from Terraform or OpenTofu. `HTTP_PROXY` is irrelevant, because we only use plain
-//! HTTP for loopback addresses, which always bypass the proxy.
+//! as they would from Terraform, OpenTofu or `gh`. ureq's own rules differ: for example, `corp.test`
+//! in `NO_PROXY` wouldn't cover its subdomains. `HTTP_PROXY` is irrelevant, because we only use
+//! plain HTTP for loopback addresses, which always bypass the proxy.
 
 use std::net::IpAddr;
 
-use gantrycd_base::https::is_loopback;
 use ipnet::IpNet;
 use ureq::http::Uri;
 use ureq::{Proxy, ProxyProtocol};
 
-use super::arguments::variable;
-use super::{DirectError, DirectResult};
+use crate::https::is_loopback;
 
 const HTTPS_PORT: u16 = 443;
 
-pub(super) fn find_proxy() -> DirectResult<Option<Proxy>> {
-    let Some(address) = variable(&["HTTPS_PROXY", "https_proxy"]) else {
+#[derive(Debug, thiserror::Error)]
+#[error("HTTPS_PROXY doesn't point to an HTTP proxy")]
+pub struct UnsupportedProxy;
+
+pub fn find_proxy() -> Result<Option<Proxy>, UnsupportedProxy> {
+    let Some(address) = read_variable("HTTPS_PROXY") else {
         return Ok(None);
     };
     match Proxy::new(&address) {
         Ok(proxy) if matches!(proxy.protocol(), ProxyProtocol::Http | ProxyProtocol::Https) => {
             Ok(Some(proxy))
         }
-        _ => Err(DirectError::unsupported(
-            "HTTPS_PROXY doesn't point to an HTTP proxy",
-        )),
+        _ => Err(UnsupportedProxy),
     }
 }
 
-pub(super) fn bypasses_proxy(url: &Uri) -> bool {
-    is_loopback(url)
-        || variable(&["NO_PROXY", "no_proxy"]).is_some_and(|list| is_listed(url, &list))
+pub fn bypasses_proxy(url: &Uri) -> bool {
+    is_loopback(url) || read_variable("NO_PROXY").is_some_and(|list| is_listed(url, &list))
+}
+
+/// Reads an environment variable, which may also be spelled in lowercase.
+fn read_variable(name: &str) -> Option<String> {
+    let values = [name, &name.to_lowercase()].map(std::env::var);
+    values.into_iter().flatten().find(|value| !value.is_empty())
 }
 
 fn is_listed(url: &Uri, list: &str) -> bool {

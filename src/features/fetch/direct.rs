@@ -22,7 +22,6 @@ mod google_login;
 mod google_storage;
 mod hcp;
 mod logins;
-mod proxy;
 mod response;
 
 use std::time::{Duration, SystemTime};

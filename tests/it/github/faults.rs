@@ -256,7 +256,7 @@ fn token_is_never_sent_to_another_host() {
     }
     // The fake is on this machine, so its requests must bypass a proxy too.
     let proxy = [
-        ("ALL_PROXY", &*other.url),
+        ("HTTPS_PROXY", &*other.url),
         ("NO_PROXY", ""),
         ("no_proxy", ""),
     ];

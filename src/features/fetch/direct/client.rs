@@ -14,6 +14,7 @@ use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
 use gantrycd_base::https::{client_config, is_confidential};
+use gantrycd_base::proxy::{bypasses_proxy, find_proxy};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
@@ -29,7 +30,6 @@ use crate::pull::FailureKind;
 use crate::{CancelToken, start_runtime};
 
 use super::logins::{Login, Logins};
-use super::proxy::{bypasses_proxy, find_proxy};
 use super::response::{ServiceResponse, no_response};
 use super::{DirectError, DirectResult, MAX_DOWNLOADS};
 
@@ -74,7 +74,8 @@ impl ConnectionPools {
                 .new_agent()
         };
         Self {
-            with_proxy: find_proxy().map(agent),
+            with_proxy: (find_proxy().map(agent))
+                .map_err(|error| DirectError::unsupported(error.to_string())),
             without_proxy: agent(None),
         }
     }

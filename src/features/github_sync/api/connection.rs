@@ -10,7 +10,9 @@ use std::path::Path;
 use gantrycd_base::files::RemoteUrl;
 use gantrycd_base::https::is_confidential;
 use gantrycd_base::programs::program_output;
+use gantrycd_base::proxy::{UnsupportedProxy, bypasses_proxy, find_proxy};
 use gantrycd_inputs::git::Git;
+use ureq::Proxy;
 use ureq::http::Uri;
 
 /// The repository, API URL and token used for all requests. It deliberately doesn't implement
@@ -22,6 +24,7 @@ pub struct GithubConnection {
     /// remote or, failing that, `GITHUB_REPOSITORY`.
     pub is_checked_out: bool,
     pub(super) api: Uri,
+    pub(super) proxy: Option<Proxy>,
     pub(super) token: String,
     /// The environment variable or command that supplied the token, for error messages.
     pub(super) token_source: &'static str,
@@ -40,6 +43,8 @@ pub enum ConnectionError {
     InvalidApi,
     #[error("GITHUB_API_URL would send the token without encryption. Use `https://`.")]
     Unencrypted,
+    #[error("{0}. Change it, or add GitHub's host to NO_PROXY.")]
+    Proxy(#[from] UnsupportedProxy),
     #[error("no token was found for {host}. Set {variable}, or run `gh auth login`.{hint}")]
     NoToken {
         host: String,
@@ -104,6 +109,11 @@ impl ConnectionSources<'_> {
         let (token, token_source) = self.find_token(&api, chosen_api.is_some())?;
         Ok(GithubConnection {
             is_checked_out: checked_out.is_some_and(|name| name.eq_ignore_ascii_case(&repository)),
+            proxy: if bypasses_proxy(&api) {
+                None
+            } else {
+                find_proxy()?
+            },
             repository,
             api,
             token,

@@ -10,7 +10,7 @@ use std::sync::{Arc, OnceLock};
 use std::thread::sleep;
 use std::time::{Duration, SystemTime};
 
-use gantrycd_base::https::{client_config, is_loopback};
+use gantrycd_base::https::client_config;
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -63,11 +63,7 @@ enum SendError {
 
 impl HttpClient {
     pub(super) fn new(connection: GithubConnection, on_rate_limit: fn(Duration)) -> Self {
-        let proxy = if is_loopback(&connection.api) {
-            None
-        } else {
-            ureq::Proxy::try_from_env()
-        };
+        let proxy = connection.proxy.clone();
         let config = client_config(TIMEOUT, proxy, ureq::tls::RootCerts::PlatformVerifier)
             .accept("application/vnd.github+json");
         Self {
