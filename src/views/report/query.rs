@@ -18,6 +18,7 @@ use gantrycd_plan::Stack;
 
 use super::suggestions::{find_nearest, not_found_message};
 use super::{Heading, Markup};
+use crate::setup::GapRow;
 
 /// How a query was interpreted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -206,9 +207,9 @@ impl<'a> ResourceQuery<'a> {
             // A module call does not parse as an address, so append a placeholder resource.
             let address = Address::parse(text).filter(|it| !it.module.steps().is_empty());
             let address = address.or_else(|| Address::parse(&format!("{text}.any.name")))?;
-            let cause = stack.explain_unread_module(&address)?;
+            let cause = GapRow::of(stack.explain_unread_module(&address)?.gap()).phrase;
             let name = describe_resource(text, &stack.name);
-            Some(format!("{name} wasn't analyzed, because {cause}"))
+            Some(format!("{name} wasn't analyzed ({cause})"))
         })
     }
 

@@ -11,9 +11,7 @@ use gantrycd_analysis::{
     ChangeReach, Coverage, EditObstacle, Gap, Snapshot, count_reviewed_coverage,
     count_stack_coverage,
 };
-use gantrycd_base::text::{
-    capitalize, count_noun, describe_stacks, join_briefly, join_first, quote_briefly,
-};
+use gantrycd_base::text::{capitalize, count_noun, describe_stacks, join_first};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::GapReason;
 use serde::Serialize;
@@ -22,7 +20,6 @@ use super::gap_remedies::find_remedy;
 use super::gap_table::GapRow;
 use super::remedy::GapRemedy;
 use super::{Advisor, Recommendation, RefreshScope};
-use crate::report::Markup;
 
 /// The maximum number of gaps in a summary.
 const MAX_GAPS: usize = 3;
@@ -58,8 +55,6 @@ pub struct GapReport {
     pub message: String,
     #[serde(skip)]
     without_remedy: String,
-    #[serde(skip)]
-    causes: Vec<String>,
     #[serde(skip)]
     stack_ids: Vec<StackId>,
     #[serde(skip)]
@@ -102,7 +97,6 @@ impl CoverageReport {
                 command: proposal.remedy().command(),
                 refresh: None,
                 message: format!("Some stacks weren't discovered: {}", proposal.remedy()),
-                causes: Vec::new(),
                 stack_ids: Vec::new(),
                 without_remedy: "Some stacks weren't discovered".to_owned(),
                 remedy: Some(proposal.remedy()),
@@ -235,7 +229,7 @@ impl CoverageReport {
                     if change.is_some() =>
                 {
                     let is_obscured = change.is_some_and(|it| it.is_obscured_by(&gap.stack_ids));
-                    is_obscured.then(|| gap.describe_blind_spot())
+                    is_obscured.then(|| gap.message.clone())
                 }
                 GapReason::UnreadUnits
                 | GapReason::SparseCheckout
@@ -244,7 +238,7 @@ impl CoverageReport {
                 | GapReason::UnknownReplacements
                     if change.is_some() =>
                 {
-                    Some(gap.describe_blind_spot())
+                    Some(gap.message.clone())
                 }
                 reason if !reason.is_setup_gap() && !is_listed(reason) => Some(gap.message.clone()),
                 _ => None,
@@ -254,25 +248,6 @@ impl CoverageReport {
 }
 
 impl GapReport {
-    /// Names what the gap hides, for the list of what wasn't checked in a change.
-    fn describe_blind_spot(&self) -> String {
-        let causes = quote_briefly(self.causes.len(), &self.causes);
-        let stacks = self.stack_names.iter().map(|it| Markup::Plain.stack(it));
-        let subject = match self.reason {
-            GapReason::UnreadableFile | GapReason::EncryptedFile if !causes.is_empty() => {
-                format!("the contents of {causes}")
-            }
-            _ if stacks.len() > 0 => format!("effects on {}", join_briefly(stacks.len(), stacks)),
-            GapReason::EmptySubmodule => format!("effects on any stacks in {causes}"),
-            _ if !causes.is_empty() => format!("the contents of {causes}"),
-            _ => "the rest of the repository".to_owned(),
-        };
-        format!(
-            "{subject} ({}; see `--details`)",
-            GapRow::of(self.reason).phrase
-        )
-    }
-
     fn new(advisor: &Advisor, gap: &Gap) -> Self {
         let stack_names: Vec<_> = gap.stacks.iter().map(|stack| stack.name()).collect();
         let mut message = describe_extent(gap);
@@ -291,7 +266,6 @@ impl GapReport {
             message,
             without_remedy,
             stack_ids: gap.stacks.clone(),
-            causes: gap.main_causes.iter().map(ToString::to_string).collect(),
             remedy,
         }
     }
@@ -299,13 +273,10 @@ impl GapReport {
 
 /// Describes a gap's reason, its main causes or stacks, and its size, as in "Unknown value
 /// (var.env), so 3 resources weren't compared".
-pub(super) fn describe_extent(gap: &Gap) -> String {
+fn describe_extent(gap: &Gap) -> String {
     let mut text = capitalize(&GapRow::of(gap.reason).phrase);
-    let causes = &gap.main_causes;
-    if !causes.is_empty() {
-        text += &format!(" ({})", join_first(MAX_CAUSES, causes.len(), causes));
-    } else if !gap.stacks.is_empty() {
-        text += &format!(" ({})", describe_stacks(&gap.main_stacks));
+    if let Some(subjects) = name_subjects(gap) {
+        text += &format!(" ({subjects})");
     }
     // Missing state or code may contain more resources than we can count.
     let is_open = gap.reason == GapReason::NoState || gap.reason.hides_code();
@@ -314,5 +285,13 @@ pub(super) fn describe_extent(gap: &Gap) -> String {
         0 => format!("{text}, so findings may be missing"),
         1 => format!("{text}, so {bound}1 resource wasn't compared"),
         count => format!("{text}, so {bound}{count} resources weren't compared"),
+    }
+}
+
+/// Names a gap's main causes or, if it has none, its main stacks.
+pub(super) fn name_subjects(gap: &Gap) -> Option<String> {
+    match &gap.main_causes[..] {
+        [] => (!gap.stacks.is_empty()).then(|| describe_stacks(&gap.main_stacks)),
+        causes => Some(join_first(MAX_CAUSES, causes.len(), causes)),
     }
 }

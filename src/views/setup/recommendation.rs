@@ -12,9 +12,9 @@ use gantrycd_analysis::{Coverage, Gap};
 use gantrycd_base::text::escape_control_characters;
 use gantrycd_plan::GapReason;
 
-use super::coverage_report::describe_extent;
+use super::coverage_report::name_subjects;
 use super::gap_remedies::find_remedy;
-use super::gap_table::SET_SCOPE;
+use super::gap_table::{GapRow, SET_SCOPE};
 use super::remedy::{CHECK_PLAN, GapRemedy, IMPORT_IF_DEPLOYED, RefreshScope, SET_VARIABLES};
 use super::scope_blocks::propose_scope_blocks;
 use super::variable_block::propose_variable_block;
@@ -216,8 +216,10 @@ impl SetupStep {
 
     /// Describes the gap first, for advice that refers to its stacks or directories.
     fn about(self, gap: &Gap) -> Self {
+        let subjects = name_subjects(gap).unwrap_or_default();
+        let phrase = GapRow::of(gap.reason).phrase;
         Self {
-            advice: format!("{}: {}", describe_extent(gap), self.advice),
+            advice: format!("for {subjects} ({phrase}), {}", self.advice),
             needs_context: true,
             ..self
         }

@@ -101,7 +101,7 @@ fn all_commands_and_formats_agree_on_which_resources_could_not_be_checked() {
         let done = output(&["check", "--format", format]);
         let text = done.out + &done.err;
         assert!(text.contains("Compared 1 of 3 resources"), "{text}");
-        assert!(text.contains("2 modules that are not installed"), "{text}");
+        assert!(text.contains("Module not downloaded"), "{text}");
     }
     let status = output(&["status"]).err;
     // `status` prints the reason and the command separately.
@@ -117,7 +117,7 @@ fn all_commands_and_formats_agree_on_which_resources_could_not_be_checked() {
     );
     assert_eq!(
         output(&["explain", "b/module.x"]).err,
-        "`module.x` in stack `b` wasn't analyzed, because its module is not installed\n"
+        "`module.x` in stack `b` wasn't analyzed (module not downloaded)\n"
     );
     let page = output(&["graph", "--format", "html"]).out;
     assert!(page.contains("2 stacks (2 without state)"));
@@ -134,7 +134,7 @@ fn markdown_says_no_problems_only_if_everything_was_compared() {
     };
     // Caching one stack's state doesn't remove the advice for the other.
     let text = run(workspace.root(), &["check", "--details"]).out;
-    let gap = "Stack `b` has no state";
+    let gap = "No state (stack `b`)";
     assert!(text.contains(gap), "{text}");
 
     // Both stacks now have state, but their module is still not installed.
@@ -150,7 +150,7 @@ fn markdown_says_no_problems_only_if_everything_was_compared() {
     );
     let explained = run(workspace.root(), &["explain", "b/module.x.aws_s3_bucket.y"]).out;
     assert!(
-        explained.contains("compared   no, because its module is not installed"),
+        explained.contains("compared   no (module not downloaded)"),
         "{explained}"
     );
 
@@ -194,10 +194,10 @@ fn check_suggests_one_command_for_unchecked_resources_while_status_lists_every_c
     );
     let status = run(workspace.root(), &["status"]).err;
     for reason in [
-        "unsupported provider",
-        "unknown account",
-        "no state",
-        "not installed",
+        "Unsupported provider",
+        "Unknown account",
+        "No state",
+        "Module not downloaded",
     ] {
         assert!(status.contains(reason), "{status}");
     }
@@ -230,7 +230,7 @@ fn sparse_checkouts_and_empty_submodules_are_reported_as_unchecked() {
     // Whether `status` says that part of the workspace, whose root is `live`, is not checked out.
     let is_sparse = || {
         let report = run(&workspace.path("live"), &["status"]);
-        report.err.contains("sparse checkout")
+        report.err.contains("Sparse checkout")
     };
     assert!(!is_sparse());
     git::run(workspace.root(), "sparse-checkout set live/a");
@@ -331,7 +331,7 @@ fn an_unreadable_tfvars_file_is_reported_without_advice_to_configure_var_files()
     assert!(
         checked
             .out
-            .contains("The values in 1 file can't be read (a/prod.tfvars)"),
+            .contains("Invalid or unreadable file (a/prod.tfvars)"),
         "{checked:?}"
     );
     // Advice to set `var_files` would be wrong, because the file is already listed there.

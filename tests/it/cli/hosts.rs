@@ -205,8 +205,7 @@ fn iam_role_deletion_is_listed_as_unchecked_if_a_policy_names_its_role_in_a_sens
     );
     let block = "resource \"aws_iam_role_policy\" \"p\" { role = sensitive(\"ci\") }\n";
     workspace.write("b/main.tf", format!("{AWS}{block}"));
-    let unchecked = "whose parent's name is marked sensitive in the state (`aws_iam_role_policy.p` in \
-        stack `b`)";
+    let unchecked = "may name a removed object (`aws_iam_role_policy.p` in stack `b`)";
     // Stack `a` first deletes its role, and then keeps it.
     for (blocks, is_reported) in [("", true), (r#"resource "aws_iam_role" "ci" {}"#, false)] {
         workspace.write("a/main.tf", format!("{AWS}{blocks}"));

@@ -153,8 +153,8 @@ fn state_cached_by_an_older_release_is_usable_but_flagged_for_refresh() {
     assert_eq!(coverage["gaps"][0]["reason"], "unknown-uses");
     assert_eq!(
         coverage["gaps"][0]["message"],
-        "Dependencies may be missed because an older gantrycd-ls cached the state of 1 stack \
-         (`web`): run `gantrycd-ls refresh --changed`"
+        "State cached by an older version (stack `web`), so findings may be missing: \
+         run `gantrycd-ls refresh --changed`"
     );
     assert!(is_refreshed());
 }

@@ -155,7 +155,7 @@ fn commands_recommend_import_state_in_an_atmos_repository() {
         let done = run(workspace.root(), command);
         let text = done.out + &done.err;
         let advice = "Atmos files aren't supported, so import each stack's state with \
-                      `gantrycd-ls import-state`, or check a plan with `--plan`";
+                      `gantrycd-ls import-state STACK FILE`, or check a plan with `--plan`";
         assert!(
             text.contains(advice) && !text.contains("refresh --all"),
             "{text}"
@@ -190,11 +190,11 @@ fn affected_warns_about_configuration_files_that_no_stack_uses() {
     for (file, stacks, advice) in [
         // No stack is known to load these, so the warning names the setting or tool that may be
         // missing.
-        ("env/prod.tfvars", "", "`var_files`"),
-        ("env/deleted.tfvars.json", "", "`var_files`"),
-        ("app/prod.conf", "", "`backend_files`"),
-        ("env/deleted.tfbackend", "", "`backend_files`"),
-        ("env/deleted/backend.hcl", "", "`backend_files`"),
+        ("env/prod.tfvars", "", "var_files ="),
+        ("env/deleted.tfvars.json", "", "var_files ="),
+        ("app/prod.conf", "", "backend_files ="),
+        ("env/deleted.tfbackend", "", "backend_files ="),
+        ("env/deleted/backend.hcl", "", "backend_files ="),
         ("live/root.hcl", "", "Terragrunt"),
         ("stack.tm.hcl", "", "Terramate"),
         // These may belong to `app`: one is in its directory, and its module source is computed.

@@ -51,7 +51,7 @@ fn markdown_starts_with_breaking_changes_and_ends_with_what_was_not_compared() {
          managed by stack `account`",
         "`bare-null`",
         "### Not compared\n\n",
-        "Stack `new` has no state",
+        "No state (stack `new`)",
     ]
     .map(position);
     assert!(positions.is_sorted(), "{markdown}");

@@ -321,7 +321,7 @@ fn next_step_recommends_fetching_state_before_dealing_with_a_directory_that_has_
     workspace.write("loose/main.tf", loose);
     let report = run(workspace.root(), &["status"]).err;
     let step = report.lines().find(|line| line.starts_with("Next step"));
-    assert!(step.unwrap().contains(" (loose): "), "{report}");
+    assert!(step.unwrap().contains("for loose ("), "{report}");
 }
 
 #[test]
@@ -377,7 +377,7 @@ fn status_names_the_variable_whose_value_is_needed_to_check_a_subnet_for_conflic
     }
     let report = run(workspace.root(), &["status"]).err;
     for part in [
-        "may override (var.range)",
+        "may be overridden (var.range)",
         r#"variables = { range = "VALUE" }"#,
     ] {
         assert!(report.contains(part), "{report}");

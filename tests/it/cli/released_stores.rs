@@ -189,9 +189,7 @@ fn refresh_is_recommended_for_state_that_an_old_release_cached_with_less_data() 
             &["check", "--require-states", "--details"],
         );
         assert!(
-            checked
-                .out
-                .contains("in 1 stack with outdated or incomplete state (`b`)"),
+            checked.out.contains("Outdated state (stack `b`)"),
             "{checked:?}"
         );
         assert!(

@@ -93,7 +93,7 @@ fn check_and_status_report_that_files_are_encrypted_and_that_state_is_missing() 
     }
     let status = run(workspace.root(), &["status"]).err;
     for part in [
-        "no state for 1 stack (`a`)",
+        "No state (stack `a`)",
         "(a/secrets.tf and a/terraform.tfvars)",
     ] {
         assert!(status.contains(part), "{status}");

@@ -109,15 +109,12 @@ fn check_and_status_report_undownloaded_modules_and_unread_stack_files() {
     let workspace = workspace();
     let text = run(workspace.root(), &["check", "--details"]).out;
     assert!(
-        text.contains("1 module that is not installed (stack `prod/vpc`)")
+        text.contains("Module not downloaded (stack `prod/vpc`)")
             && text.contains("Next step: run `gantrycd-ls refresh --modules`"),
         "{text}"
     );
     assert!(
-        text.contains(
-            "units that couldn't be read from 1 Terragrunt stack file, \
-             because of an error or a remote or unknown source (more/"
-        ),
+        text.contains("Terragrunt stack file not fully read (more/"),
         "{text}"
     );
     let summary = &json(&run(workspace.root(), &["check", "--format", "json"]))["summary"];

@@ -787,13 +787,11 @@ fn tfvars_edit_is_listed_as_not_checked_until_gantrycd_init_assigns_the_file_to_
     repository.edit(FILE, "sales", "orders");
     let checked = repository.run("check --since=HEAD --fail-on=information");
     assert_eq!(checked.code, Some(0));
+    assert!(checked.out.contains("1 edit not checked"), "{checked:?}");
+    let annotations = repository.run("check --since=HEAD --format=github");
     assert!(
-        checked.out.contains("changes `a/envs/prod.tfvars`"),
-        "{checked:?}"
-    );
-    assert!(
-        checked.out.contains(" 1 edit not checked.\n"),
-        "{checked:?}"
+        annotations.err.contains("1 edit not checked"),
+        "{annotations:?}"
     );
     let markdown = repository.run("check --since=HEAD --format=markdown").out;
     assert!(
