@@ -57,14 +57,12 @@ const RULES: &[IdentityRule] = &[
     IdentityRule {
         name: "terraform-identity",
         question: |_| "Is Terraform's resource identity used?".into(),
-        answer_if_passed: "no",
         consulted_sections: |input| vec![consulted_terraform_identity(input)],
         apply: identity_from_terraform_identity,
     },
     IdentityRule {
         name: "foreign-arn",
         question: |_| "Does its ARN belong to another object?".into(),
-        answer_if_passed: "no",
         consulted_sections: |input| vec![input.consulted_type()],
         apply: |input| {
             Some(Err(NoIdentity::ForeignArn(
@@ -75,7 +73,6 @@ const RULES: &[IdentityRule] = &[
     IdentityRule {
         name: "other-catalog",
         question: |_| "Is it in another account's Glue catalog?".into(),
-        answer_if_passed: "no",
         consulted_sections: |input| {
             let mut consulted = vec![input.consulted_type()];
             if is_in_catalog(input) {
@@ -88,14 +85,12 @@ const RULES: &[IdentityRule] = &[
     IdentityRule {
         name: "arn-attribute",
         question: |_| "Is its ARN in another attribute?".into(),
-        answer_if_passed: "no",
         consulted_sections: |input| consulted_id(input, has_arn_attribute(input)),
         apply: |input| has_arn_attribute(input).then(|| identity_from_arn(input)),
     },
     IdentityRule {
         name: "queue-url",
         question: |_| "Is it identified by its queue URL?".into(),
-        answer_if_passed: "no",
         consulted_sections: |input| consulted_id(input, input.id_source.name() == QUEUE_URL),
         apply: |input| {
             (input.id_source.name() == QUEUE_URL).then(|| {
@@ -109,7 +104,6 @@ const RULES: &[IdentityRule] = &[
     IdentityRule {
         name: "arn",
         question: |_| "Does its ARN identify a single object?".into(),
-        answer_if_passed: "yes",
         consulted_sections: |input| vec![input.consulted_attribute("arn")],
         apply: |input| Some(identity_from_arn(input)),
     },

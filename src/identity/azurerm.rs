@@ -52,7 +52,6 @@ const RULES: &[IdentityRule] = &[
     IdentityRule {
         name: "id",
         question: |_| "Does its ID identify a single object?".into(),
-        answer_if_passed: "yes",
         consulted_sections: |input| vec![input.consulted_attribute("id")],
         apply: |input| Some(input.identity_from_id("id", |id| normalize_azure_id(id))),
     },

@@ -75,7 +75,6 @@ const RULES: &[IdentityRule] = &[
     IdentityRule {
         name: "other-universe",
         question: |_| "Is it outside googleapis.com?".into(),
-        answer_if_passed: "no",
         consulted_sections: |input| vec![input.consulted_attribute("self_link")],
         apply: |input| {
             let link = input
@@ -87,7 +86,6 @@ const RULES: &[IdentityRule] = &[
     IdentityRule {
         name: "id",
         question: |_| "Does its ID identify a single object?".into(),
-        answer_if_passed: "yes",
         consulted_sections: |input| vec![input.consulted_attribute(input.id_source.name())],
         apply: |input| {
             Some(input.identity_from_id(input.id_source.name(), |id| {

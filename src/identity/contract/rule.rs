@@ -22,8 +22,6 @@ pub struct IdentityRule {
     /// Words the question that the rule answers, using the provider's terms, such as "tag" or
     /// "label".
     pub question: fn(&TagScheme) -> String,
-    /// The answer to show when the rule passes the resource on to the next one.
-    pub answer_if_passed: &'static str,
     /// Lists the values that the rule looks at, for `explain`.
     pub(crate) consulted_sections: fn(&RuleInput) -> Vec<ConsultedSection>,
     /// Returns a decision, or `None` to defer to the next rule. This runs for every resource
@@ -193,7 +191,6 @@ const INVENTORY_RULES: &[IdentityRule] = &[COMMENT_RULE, INVENTORY_RULE];
 const PROVIDER_RULE: IdentityRule = IdentityRule {
     name: "provider",
     question: |_| "Does gantrycd have rules for its provider?".into(),
-    answer_if_passed: "yes",
     consulted_sections: |input| {
         let provider = ConsultedSection::new("provider", Some(&input.row.provider), "");
         vec![provider]
@@ -204,7 +201,6 @@ const PROVIDER_RULE: IdentityRule = IdentityRule {
 const COMMENT_RULE: IdentityRule = IdentityRule {
     name: "comment",
     question: |_| "Does an ignore comment opt it out?".into(),
-    answer_if_passed: "no",
     consulted_sections: |input| {
         let comment = input
             .is_ignored
@@ -225,7 +221,6 @@ const COMMENT_RULE: IdentityRule = IdentityRule {
 const INVENTORY_RULE: IdentityRule = IdentityRule {
     name: "inventory",
     question: |_| "What identity does it have in the cached state?".into(),
-    answer_if_passed: "none",
     consulted_sections: |input| {
         let id = input
             .inventory_verdict

@@ -17,7 +17,6 @@ use crate::{
 pub(crate) const OPT_OUT_TAG: IdentityRule = IdentityRule {
     name: "opt-out-tag",
     question: |scheme| format!("Does its identity {} opt it out?", scheme.noun),
-    answer_if_passed: "no",
     consulted_sections: |input| input.consulted_tags(input.scheme.identity_key),
     apply: |input| {
         let opts_out = input.declaration().opts_out();
@@ -28,7 +27,6 @@ pub(crate) const OPT_OUT_TAG: IdentityRule = IdentityRule {
 pub(crate) const DEFAULT_TAGS_ID: IdentityRule = IdentityRule {
     name: "default-tags-id",
     question: |scheme| format!("Is its ID declared only in `{}`?", scheme.defaults_name()),
-    answer_if_passed: "no",
     consulted_sections: |input| input.consulted_tags(input.scheme.identity_key),
     apply: |input| {
         let is_in_default_tags = input.declaration().has_id_in_default_tags();
@@ -39,7 +37,6 @@ pub(crate) const DEFAULT_TAGS_ID: IdentityRule = IdentityRule {
 pub(crate) const REALM: IdentityRule = IdentityRule {
     name: "realm",
     question: |_| "Is its realm malformed?".into(),
-    answer_if_passed: "no",
     consulted_sections: |input| input.consulted_tags(input.scheme.realm_key),
     apply: |input| Some(Err(input.declaration().realm(input.scheme).err()?)),
 };
@@ -47,7 +44,6 @@ pub(crate) const REALM: IdentityRule = IdentityRule {
 pub(crate) const DECLARED_ID: IdentityRule = IdentityRule {
     name: "declared-id",
     question: |scheme| format!("Does its own {} declare an ID?", scheme.noun),
-    answer_if_passed: "no",
     consulted_sections: |input| input.consulted_tags(input.scheme.identity_key),
     apply: |input| {
         let id = input.declaration().id()?;
@@ -58,7 +54,6 @@ pub(crate) const DECLARED_ID: IdentityRule = IdentityRule {
 pub(crate) const FOREIGN_ID: IdentityRule = IdentityRule {
     name: "foreign-id",
     question: |_| "Can other resources share its ID?".into(),
-    answer_if_passed: "no",
     consulted_sections: |input| vec![input.consulted_type()],
     apply: |input| {
         Some(Err(NoIdentity::ForeignId(

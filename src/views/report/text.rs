@@ -70,7 +70,11 @@ impl ReportPrinter<'_> {
         if !self.out.is_empty() {
             self.out.push('\n');
         }
-        self.write_line(&self.style("1", text));
+        if self.colored {
+            self.write_line(&format!("\u{1b}[1m{text}\u{1b}[0m"));
+        } else {
+            self.write_line(text);
+        }
     }
 
     fn write_title(&mut self, text: &str) {
@@ -95,18 +99,6 @@ impl ReportPrinter<'_> {
         for (index, line) in wrap_words(&text, WIDTH - indent).iter().enumerate() {
             let lead = if index == 0 { lead } else { "" };
             self.write_line(&format!("{lead:<indent$}{line}"));
-        }
-    }
-
-    fn dim(&self, text: &str) -> String {
-        self.style("2", text)
-    }
-
-    fn style(&self, code: &str, text: &str) -> String {
-        if self.colored {
-            format!("\u{1b}[{code}m{text}\u{1b}[0m")
-        } else {
-            text.to_owned()
         }
     }
 
@@ -194,7 +186,7 @@ impl ReportPrinter<'_> {
         self.write_related_rows(explanation);
         self.write_planned(explanation);
         if let Some(trace) = &explanation.recorded_trace {
-            self.write_recorded(explanation, trace);
+            self.write_recorded(trace);
         }
     }
 

@@ -520,11 +520,8 @@ fn text_output_shows_why_a_resource_has_its_identity_or_has_none() {
             &[
                 "  identity   r/1",
                 "  realm      blue",
-                r#"         tags       gantrycd:resource-identity = "r/1"   <- takes effect"#,
-                r#"         tags_all   gantrycd:resource-identity-realm = "blue"   <- takes effect"#,
-                "       => it is identified by the ID in its tag, in realm blue",
-                "       not reached: terraform-identity, foreign-arn, other-catalog, \
-                 arn-attribute, queue-url,",
+                "    decided by     declared-id",
+                r#"    tags           gantrycd:resource-identity = "r/1""#,
             ][..],
         ),
         (
@@ -532,17 +529,14 @@ fn text_output_shows_why_a_resource_has_its_identity_or_has_none() {
             &[
                 "  identity   none: an ignore comment opts this resource out",
                 "  declared   a/main.tf:9:1",
-                "         comment    gantrycd:resource-identity: ignore=true, a/main.tf:8:3",
-                "       => no identity: an ignore comment opts this resource out \
-                 (opted-out-by-comment)",
+                "    decided by     comment",
             ],
         ),
         (
             "aws_iam_role.hidden",
             &[
                 "  identity   (sensitive value)",
-                "         tags       gantrycd:resource-identity = \"(sensitive value)\"   <- \
-                 takes effect",
+                r#"    tags           gantrycd:resource-identity = "(sensitive value)""#,
             ],
         ),
         (
@@ -563,24 +557,24 @@ fn text_output_shows_why_a_resource_has_its_identity_or_has_none() {
         ),
         (
             "aws_cloudwatch_event_target.foreign",
-            &["    8  Does its ARN belong to another object?          yes"],
+            &["    decided by     foreign-arn"],
         ),
         (
             "aws_glue_catalog_database.elsewhere",
-            &["         catalog_id 444455556666"],
+            &["    catalog_id     444455556666"],
         ),
         (
             "aws_iam_role.mirror",
             &[
                 "  provider   registry.example.com/hashicorp/aws",
-                "    1  Does gantrycd have rules for its provider?      no",
+                "    decided by     provider",
             ],
         ),
         (
             "data.aws_iam_role.read",
             &[
                 "  reads      arn:aws:iam::111122223333:role/r",
-                "       => it reads this `arn`, in realm green",
+                "  realm      green",
                 "    after apply    unknown: every plan reads the data source again",
                 "    no stack in this workspace manages it",
                 "    same ID in another realm",

@@ -111,10 +111,13 @@ fn explain_says_why_a_resource_has_no_identity() {
         let instance = json!({ "attributes": values, "identity": identity });
         example.write("terraform.tfstate", state(resource_type, &instance));
         let text = run(example.root(), &["explain", &format!("{resource_type}.x")]).out;
-        assert!(
-            text.contains(&format!("({reason})\n       decided by: {rule}\n")),
-            "{text}"
-        );
+        assert!(text.contains(&format!("decided by     {rule}\n")), "{text}");
+        let json = run(
+            example.root(),
+            &["explain", &format!("{resource_type}.x"), "--format", "json"],
+        )
+        .out;
+        assert!(json.contains(&format!("\"{reason}\"")), "{json}");
         // Google Cloud calls them labels, so its explanations shouldn't speak of tags.
         let mentions_tags = text.contains(" tag") || text.contains("_tags");
         assert!(
