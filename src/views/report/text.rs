@@ -372,9 +372,6 @@ impl ReportPrinter<'_> {
 /// Shown instead of an identity when we can't tell whether the resource exists.
 const NO_STATE: &str = "unknown, because the stack has no state";
 
-/// Marks the tag that takes effect, since the same key can be set in several places.
-const EFFECTIVE_MARK: &str = "   <- takes effect";
-
 /// Wraps text into lines of at most `width` characters. A longer word is put on a line of its own.
 fn wrap_words(text: &str, width: usize) -> Vec<String> {
     let mut lines = vec![String::new()];

@@ -749,9 +749,7 @@ fn the_explanation_shows_tags_and_where_they_come_from() {
             "aws_vpc.main",
             &[
                 r#"    tags           gantrycd:resource-identity = "net/main"   <- takes effect"#,
-                "                   written at net/main.tf:4:44",
-                "                   through local.tags at net/main.tf:8:10",
-                "    default_tags   no gantrycd tag (there is no provider block)",
+                "                   set at net/main.tf:4:44",
                 "    after apply    net/main: based on the tags in its configuration",
                 "    read by",
                 "      `data.aws_vpc.main` in stack `old`",
@@ -1096,7 +1094,7 @@ fn resources_without_a_state_are_explained_from_configuration() {
             resource "oracle_x" "x" {}
         "#},
     );
-    let not_known = "    default_tags   unknown, so it may include gantrycd tags";
+    let not_known = "    default_tags   gantrycd:resource-identity-realm is unknown";
     for (address, lines) in [
         (
             "aws_sqs_queue.missing_provider",
@@ -1104,7 +1102,6 @@ fn resources_without_a_state_are_explained_from_configuration() {
                 "  identity   Incomplete ID arn:aws:sqs:<region>:<account>:<name>",
                 "  state      this stack has no state",
                 not_known,
-                "                   from an unknown provider block",
                 "    after apply    unknown",
             ][..],
         ),
@@ -1114,7 +1111,6 @@ fn resources_without_a_state_are_explained_from_configuration() {
                 not_known,
                 "                   var.tags has no default and isn't set in a `.tfvars` file or \
                  `gantrycd.hcl`",
-                r#"                   from provider "aws" at a/main.tf:7:1"#,
             ],
         ),
         (

@@ -6,11 +6,11 @@
 //! plan.
 
 use gantrycd_base::text::quote;
-use gantrycd_identity::{DefaultTagsSyntax, TagScheme};
+use gantrycd_identity::{Section, TagScheme};
 use gantrycd_plan::{Action, Change, IdentityAfter, PlanReason, ResolvedTagValue};
 
 use super::super::{ConfiguredTag, ConfiguredTags, Explanation, IdentityStatus, Markup};
-use super::{EFFECTIVE_MARK, ReportPrinter};
+use super::ReportPrinter;
 
 impl ReportPrinter<'_> {
     pub(super) fn write_planned(&mut self, explanation: &Explanation) {
@@ -66,121 +66,45 @@ impl ReportPrinter<'_> {
     }
 
     fn write_configured_tags(&mut self, configured: &ConfiguredTags, scheme: &TagScheme) {
-        let (own, default) = configured.tags.split_at(2);
-        self.write_section(scheme, scheme.own, own, None);
-        let provider = match &configured.provider {
-            Some(block) => {
-                let name = block.block().label().unwrap_or_default().to_owned();
-                let location = self.describe_location(&block.header_location());
-                format!("from provider {name:?} at {location}")
-            }
-            None if default
-                .iter()
-                .any(|tag| tag.tag.unknown_references().is_some()) =>
-            {
-                "from an unknown provider block".to_owned()
-            }
-            None => "there is no provider block".to_owned(),
-        };
-        if scheme.defaults != DefaultTagsSyntax::None {
-            self.write_section(scheme, scheme.defaults_name(), default, Some(&provider));
+        for tag in &configured.tags {
+            self.write_tag(tag, scheme);
         }
-        if let Some(location) = &configured.ignore_changes {
-            let location = self.describe_location(location);
-            let text = format!("may apply to its {}s ({location})", scheme.noun);
-            self.write_inner_field("ignore_changes", &text);
-        }
-        if let Some(location) = &configured.ignore_tags {
-            let location = self.describe_location(location);
-            let text = format!(
-                "in its provider block may apply to its {}s ({location})",
-                scheme.noun
-            );
-            self.write_inner_field("ignore_tags", &text);
+        let ignoring = [
+            ("ignore_changes", &configured.ignore_changes),
+            ("ignore_tags", &configured.ignore_tags),
+        ];
+        for (label, location) in ignoring {
+            if let Some(location) = location {
+                let location = self.describe_location(location);
+                let text = format!("may apply to its {}s ({location})", scheme.noun);
+                self.write_inner_field(label, &text);
+            }
         }
     }
 
-    /// Writes either the resource's own tags or the default tags. For the latter, `provider`
-    /// describes the provider block that sets them.
-    fn write_section(
-        &mut self,
-        scheme: &TagScheme,
-        label: &str,
-        tags: &[ConfiguredTag],
-        provider: Option<&str>,
-    ) {
-        let present: Vec<_> = tags.iter().filter(|it| !it.tag.is_absent()).collect();
-        match present[..] {
-            [] => {
-                let provider = provider
-                    .map(|text| format!(" ({text})"))
-                    .unwrap_or_default();
-                return self
-                    .write_inner_field(label, &format!("no gantrycd {}{provider}", scheme.noun));
-            }
-            // A single unknown reference usually makes both tags unknown, so report it once.
-            [a, b]
-                if a.tag.unknown_references().is_some()
-                    && a.tag.unknown_references() == b.tag.unknown_references() =>
-            {
-                self.write_inner_field(
-                    label,
-                    &format!("unknown, so it may include gantrycd {}s", scheme.noun),
-                );
-                self.write_unknowns(a);
-            }
-            _ => {
-                for (index, tag) in present.into_iter().enumerate() {
-                    self.write_tag(if index == 0 { label } else { "" }, tag);
-                }
-            }
-        }
-        if let Some(provider) = provider {
-            self.write_inner_field("", provider);
-        }
-    }
-
-    fn write_tag(&mut self, label: &str, configured: &ConfiguredTag) {
-        let mark = if configured.is_effective {
-            EFFECTIVE_MARK
-        } else {
-            ""
-        };
-        let key = configured.key;
+    /// Writes a tag's value, followed by where it is written or why it is unknown.
+    fn write_tag(&mut self, configured: &ConfiguredTag, scheme: &TagScheme) {
         let value = match &configured.tag.value {
-            ResolvedTagValue::Text(text, _) => format!("= {text:?}{mark}"),
-            ResolvedTagValue::Sensitive => format!("= (sensitive value){mark}"),
+            ResolvedTagValue::Text(text, _) => format!("= {text:?}"),
+            ResolvedTagValue::Sensitive => "= (sensitive value)".to_owned(),
             ResolvedTagValue::Unknown(_) => "is unknown".to_owned(),
             ResolvedTagValue::Absent => return,
         };
-        self.write_line(&format!("    {label:<14} {key} {value}"));
-        if let ResolvedTagValue::Text(_, origin) = &configured.tag.value {
-            let Some(origin) = origin else {
-                return;
-            };
-            let verb = if origin.is_computed {
-                "computed"
-            } else {
-                "written"
-            };
-            let location = self.describe_location(&origin.location);
-            self.write_inner_field("", &format!("{verb} at {location}"));
-            for step in origin.references() {
-                let location = self.describe_location(&step.location);
-                self.write_inner_field("", &format!("through {} at {location}", step.reference));
-            }
-        } else if let Some(key) = &configured.tag.key {
-            let location = self.describe_location(key);
-            self.write_inner_field("", &format!("its key is at {location}"));
-        }
-        self.write_unknowns(configured);
-    }
-
-    fn write_unknowns(&mut self, configured: &ConfiguredTag) {
-        for unknown in configured.tag.unknown_references().unwrap_or_default() {
-            let reference = &unknown.reference;
-            let location = self.describe_location(&unknown.location);
-            self.write_inner_field("", &format!("{reference} {} ({location})", unknown.reason));
+        let label = match configured.section {
+            Section::Own => scheme.own,
+            Section::Default => scheme.defaults_name(),
+        };
+        let mark = if configured.is_effective {
+            "   <- takes effect"
+        } else {
+            ""
+        };
+        self.write_line(&format!("    {label:<14} {} {value}{mark}", configured.key));
+        if let Some(unknown) = configured.tag.unknown_references().and_then(<[_]>::first) {
+            self.write_inner_field("", &format!("{} {}", unknown.reference, unknown.reason));
+        } else if let Some(location) = configured.tag.location() {
+            let location = self.describe_location(location);
+            self.write_inner_field("", &format!("set at {location}"));
         }
     }
 }
