@@ -1,8 +1,7 @@
 //! Completion and hover in `gantrycd.hcl`, the workspace's settings file.
 //!
 //! Most keys and values come straight from the settings schema, via `KeyCursor`. This module adds
-//! what depends on the workspace: stack names, the effective settings of each check, and the
-//! entries of `scopes`.
+//! what depends on the workspace: stack names and the effective settings of each check.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks::{CHECK_CODES, Check, Severity};
@@ -15,17 +14,10 @@ use crate::report::markdown;
 use super::completion::{Completion, CompletionKind};
 use super::hover::{Hover, LinkBuilder};
 use super::key_cursor::{KeyCursor, SettingsPosition};
-use super::scope_settings::ScopePosition;
 
 fn find_cursor(file: &ConfigFile, offset: u32) -> Option<(KeyCursor<'_>, SettingsPosition)> {
     let cursor = KeyCursor::find(file, offset)?;
     let position = cursor.position(SettingsKeys::new(SettingsSource::File, CHECK_CODES))?;
-    Some((cursor, position))
-}
-
-fn find_in_scopes(file: &ConfigFile, offset: u32) -> Option<(KeyCursor<'_>, ScopePosition<'_>)> {
-    let cursor = KeyCursor::find(file, offset)?;
-    let position = ScopePosition::find(&cursor)?;
     Some((cursor, position))
 }
 
@@ -38,11 +30,6 @@ pub(super) fn hover(
     offset: u32,
     link: LinkBuilder,
 ) -> Option<Hover> {
-    if let Some((cursor, position)) = find_in_scopes(file, offset) {
-        let markdown = position.describe(snapshot, cursor.text())?;
-        let span = cursor.word.span;
-        return Some(Hover { markdown, span });
-    }
     let (cursor, position) = find_cursor(file, offset)?;
     let markdown = match position {
         SettingsPosition::Key(keys) if keys.find(cursor.text())?.name == CHECK_CODE => {
@@ -90,9 +77,6 @@ fn describe_check(settings: &Settings, check: &Check, link: LinkBuilder) -> Stri
 
 /// Completes the key, value or stack name at byte `offset`.
 pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Vec<Completion> {
-    if let Some((cursor, position)) = find_in_scopes(file, offset) {
-        return position.complete(snapshot, &cursor);
-    }
     let Some((cursor, position)) = find_cursor(file, offset) else {
         return Vec::new();
     };

@@ -14,7 +14,6 @@ mod link_tests;
 mod links;
 mod references;
 mod remote_output;
-mod scope_settings;
 mod settings;
 mod symbols;
 mod tree;
