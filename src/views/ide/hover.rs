@@ -85,7 +85,7 @@ pub fn hover_with_hints(
         ..HoverPrinter::new(snapshot, editor, path, link)
     };
     let name = || printer.name(file, offset);
-    let identity = || find_hover(&printer, editor, file, offset);
+    let identity = || find_hover(&printer, file, offset);
     // Looking for an identity requires planning every stack that uses the file, whereas showing a
     // value doesn't. Try the cheaper one first unless an identity is likely.
     let hover = if may_declare_identity(file, offset) {
@@ -122,12 +122,7 @@ fn may_declare_identity(file: &ConfigFile, offset: u32) -> bool {
 
 /// Builds the hovers that aren't about a name or value: those for settings, ignore comments,
 /// Terragrunt units, resources, providers and gantrycd tags.
-fn find_hover(
-    printer: &HoverPrinter,
-    editor: &Settings,
-    file: &Arc<ConfigFile>,
-    offset: u32,
-) -> Option<Hover> {
+fn find_hover(printer: &HoverPrinter, file: &Arc<ConfigFile>, offset: u32) -> Option<Hover> {
     let snapshot = printer.snapshot;
     let link = printer.link;
     let path = &*file.path;
@@ -147,7 +142,7 @@ fn find_hover(
         return Some(Hover { markdown, span });
     }
     if snapshot.settings_file(path).is_some()
-        && let Some(hover) = settings::hover(snapshot, editor, file, offset, link)
+        && let Some(hover) = settings::hover(file, offset)
     {
         return Some(hover);
     }

@@ -412,7 +412,6 @@ fn special_characters_in_names_are_escaped_in_hovers_and_other_editor_text() {
         "malformed",        // An invalid realm tag.
         "ordinary comment", // An invalid ignore comment.
         "Workflows",        // A GitHub variable or environment.
-        "Not reported in",  // A check with `exclude` in `gantrycd.hcl`.
     ] {
         assert!(hovers.iter().any(|hover| hover.contains(kind)), "{kind}");
     }

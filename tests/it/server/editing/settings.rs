@@ -83,11 +83,7 @@ fn gantrycd_hcl_supports_diagnostics_quick_fixes_and_hover() {
 
     // A known check and the block each have a hover, but the misspelled check doesn't.
     let (shown, at) = read_hover(&mut editor, GANTRYCD_HCL, "sy$0ntax");
-    let here = format!(
-        "Severity `hint`, set [here]({}#L3)",
-        uri(&example.path(GANTRYCD_HCL))
-    );
-    assert!(shown.starts_with(&here), "{shown}");
+    assert!(shown.starts_with("A file has a syntax error."), "{shown}");
     assert_eq!(at, editor.range_at(GANTRYCD_HCL, "syntax"));
     let (shown, at) = read_hover(&mut editor, GANTRYCD_HCL, "$0checks");
     assert!(
@@ -207,7 +203,7 @@ fn settings_in_initialization_options_take_effect() {
 
 #[test]
 fn changed_editor_settings_take_effect_and_override_gantrycd_hcl() {
-    let (example, mut editor) = start(modern_capabilities());
+    let (_example, mut editor) = start(modern_capabilities());
     let checks = |severity: &str| json!({ "checks": { "duplicate-identity": severity } });
     // Sections for other tools are ignored, even if they would be invalid.
     editor.configure(json!({ "gantrycd": checks("warning"), "other": { "checks": 7 } }));
@@ -235,13 +231,6 @@ fn changed_editor_settings_take_effect_and_override_gantrycd_hcl() {
     editor.configure(checks("warning"));
     expect_duplicates(&mut editor, &EMULATOR_DUPLICATES, "warning");
     expect_duplicates(&mut editor, &LIVE_DUPLICATES, "off");
-    let (shown, _) = read_hover(&mut editor, GANTRYCD_HCL, "dup$0licate-identity");
-    let here = uri(&example.path(GANTRYCD_HCL));
-    let expected = format!(
-        "Severity `warning`, set in your editor settings  \n\
-         Not reported in `live/**`, set [here]({here}#L2)"
-    );
-    assert!(shown.starts_with(&expected), "{shown}");
     // Without editor settings, the file's severity applies again.
     editor.configure(json!(null));
     expect_duplicates(&mut editor, &EMULATOR_DUPLICATES, "hint");

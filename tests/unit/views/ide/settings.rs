@@ -4,9 +4,8 @@
 //! for each check's code, and the tests use the `syntax` check as their example.
 
 use gantrycd_checks::ALL as ALL_CHECKS;
-use gantrycd_support::fixture::{completions, hover, hover_with};
+use gantrycd_support::fixture::{completions, hover};
 use indoc::indoc;
-use serde_json::json;
 
 /// Two stacks, followed by the start of `gantrycd.hcl`, to which each test appends its content.
 const STACKS: &str = indoc! {r#"
@@ -548,46 +547,9 @@ fn hover_in_gantrycd_hcl_explains_known_keys_and_values() {
 }
 
 #[test]
-fn hover_on_a_check_code_shows_its_severity_and_where_it_is_set() {
-    const DEFAULT_SEVERITY: &str = indoc! {"
-        #- gantrycd.hcl
-        checks {
-          syn$0tax = null
-        }
-    "};
-    // `null` keeps the check's default severity.
-    let own = hover(DEFAULT_SEVERITY).unwrap();
-    assert!(
-        own.starts_with("Default severity `warning` (`hint` in editors)\n\n"),
-        "{own}"
-    );
-    const SET_IN_FILE: &str = indoc! {r#"
-        #- gantrycd.hcl
-        checks {
-          syn$0tax = {
-            severity = "error"
-            exclude = ["a/**", "b"]
-          }
-        }
-    "#};
-    let file = hover(SET_IN_FILE).unwrap();
-    assert!(
-        file.starts_with(
-            "Severity `error`, set [here](gantrycd.hcl:3)  \n\
-             Not reported in `a/**`, `b`, set [here](gantrycd.hcl:4)\n\n"
-        ),
-        "{file}"
-    );
-    // The editor's severity takes precedence, but the file's `exclude` still applies.
-    let editor_settings = json!({ "checks": { "syntax": { "severity": "off" } } });
-    let editor = hover_with(&editor_settings, SET_IN_FILE).unwrap();
-    assert!(
-        editor.starts_with(
-            "Severity `off`, set in your editor settings  \n\
-             Not reported in `a/**`, `b`, set [here](gantrycd.hcl:4)\n\n"
-        ),
-        "{editor}"
-    );
+fn hover_on_a_check_code_describes_the_check() {
+    let text = hover("#- gantrycd.hcl\nchecks {\n  syn$0tax = null\n}\n").unwrap();
+    assert!(text.starts_with("A file has a syntax error."), "{text}");
 }
 
 #[test]
