@@ -2,18 +2,16 @@
 //!
 //! Another resource may manage the same object, use it, or be used by it. It may also *overlap*
 //! with the hovered one, by competing for a slot (such as a bucket's only policy), a list or a
-//! parent object. Each line says whether the relationship begins or ends with the next apply,
-//! except for overlaps, which explain the conflict instead.
+//! parent object. Except for overlaps, each line says whether the relationship begins or ends with
+//! the next apply.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashSet};
 
 use gantrycd_analysis::has_same_login;
 use gantrycd_base::text::{MAX_NAMES, capitalize, join_briefly, join_first, join_with};
-use gantrycd_claims::{Confidence, RowRef, Timing, list_possible_managers, overlaps_with_keys_of};
+use gantrycd_claims::{Confidence, RowRef, Timing, list_possible_managers};
 use gantrycd_identity::ProviderRules;
-use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
-use gantrycd_plan::Action;
 
 use super::{HoverPrinter, stack_phrase};
 use crate::report::markdown::{code, prose};
@@ -140,14 +138,10 @@ impl HoverPrinter<'_> {
         mut related: Vec<RelatedRow>,
     ) -> Vec<String> {
         related.sort_by_key(|related| related.end.stack());
-        let mut lines = Vec::new();
-        for (_, rows) in group_by_phrase(&related) {
-            match rows[0].relation {
-                RowRelation::Overlapping => lines.extend(self.describe_conflicts(own, &rows)),
-                _ => lines.push(self.describe_relation(own, &rows)),
-            }
-        }
-        lines
+        let groups = group_by_phrase(&related).into_iter();
+        groups
+            .map(|(_, rows)| self.describe_relation(own, &rows))
+            .collect()
     }
 
     /// Builds one sentence about `rows`, which must all have the same relation and timing.
@@ -159,6 +153,7 @@ impl HoverPrinter<'_> {
                 || self.snapshot.row(*row).tentative_claim().is_some()
         };
         let sentence = match (first.shown_timing(), first.relation) {
+            (_, RowRelation::Overlapping) => format!("conflicts with {links}"),
             (Timing::Always, _) => format!("{phrase} {links}"),
             (Timing::UntilApply, _) => format!("{phrase} {links} until the next apply"),
             // Without state, we can't tell whether it has been applied, or ever will be.
@@ -173,70 +168,6 @@ impl HoverPrinter<'_> {
             _ => format!("will be {phrase} {links} after the next apply"),
         };
         capitalize(&sentence)
-    }
-
-    /// Describes how `rows` conflict with the hovered instances `own`, with one line per reason.
-    fn describe_conflicts(&self, own: &[RowRef], rows: &[&RelatedRow]) -> Vec<String> {
-        let mut by_reason: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for related in rows {
-            let other = related.end.row();
-            let reason = other.and_then(|other| self.explain_conflict(own, other));
-            by_reason.entry(reason).or_default().push(*related);
-        }
-        let lines = by_reason.into_iter().map(|(reason, rows)| {
-            let reason = reason.map(|it| format!(": {it}")).unwrap_or_default();
-            format!("Conflicts with {}{reason}", self.row_links(&rows))
-        });
-        lines.collect()
-    }
-
-    fn explain_conflict(&self, own: &[RowRef], other: RowRef) -> Option<String> {
-        let overlap = overlaps_with_keys_of(&self.snapshot.claims, other).find(|overlap| {
-            overlap.causing_row().is_some_and(|cause| {
-                let mut consumers = overlap.consumer_rows();
-                if cause == other {
-                    consumers.any(|consumer| own.contains(&consumer))
-                } else {
-                    own.contains(&cause) && consumers.any(|consumer| consumer == other)
-                }
-            })
-        })?;
-        let used = overlap.overlap_use()?;
-        let own_noun = self.snapshot.noun(overlap.causing_row()?);
-        let noun = prose(used.rule().noun.unwrap_or(own_noun));
-        let is_caused_here = overlap.causing_row() != Some(other);
-        let (cause, consumer) = if is_caused_here {
-            ("this", "that")
-        } else {
-            ("that", "this")
-        };
-        let reason = match overlap.relation()? {
-            OverlapRelation::Slot if used.rule().is_range => "their address ranges overlap",
-            OverlapRelation::Slot if used.effect == OverlapEffect::Fails => {
-                &format!("both declare the same {noun}, and there can be only one")
-            }
-            OverlapRelation::Slot => &format!("both manage the same {noun}"),
-            OverlapRelation::List if used.action == Action::Destroy => &format!(
-                "destroying {cause} resource removes every {noun}, including {consumer} one"
-            ),
-            OverlapRelation::List => &format!(
-                "applying {cause} resource removes any {noun} it doesn't declare, including \
-                 {consumer} one"
-            ),
-            OverlapRelation::Parent if is_caused_here => {
-                "the next apply destroys or renames this object, which the other stack needs"
-            }
-            OverlapRelation::Parent => &format!(
-                "the next apply there destroys or renames the {noun} that this resource needs"
-            ),
-            OverlapRelation::Read if is_caused_here => {
-                &format!("the next apply removes or renames the {noun} that the other stack reads")
-            }
-            OverlapRelation::Read => {
-                &format!("the next apply there removes or renames the {noun} that this block reads")
-            }
-        };
-        Some(reason.to_owned())
     }
 }
 
