@@ -40,31 +40,6 @@ impl Value {
         }
     }
 
-    /// Like [`Self::preview`], but omits the entries that look the same in all `versions` of the
-    /// value. If no entry differs, the whole value is shown.
-    pub fn preview_differences(&self, versions: &[&Self]) -> String {
-        self.without_common_entries(versions).preview()
-    }
-
-    fn without_common_entries(&self, versions: &[&Self]) -> Self {
-        let mut differing = Vec::new();
-        for entry in self.entries() {
-            let others: Vec<_> = versions
-                .iter()
-                .filter_map(|it| it.entry_value(&entry.key))
-                .collect();
-            let text = entry.value.preview();
-            if others.len() < versions.len() || others.iter().any(|it| it.preview() != text) {
-                differing.push(entry.with_value(entry.value.without_common_entries(&others)));
-            }
-        }
-        if differing.is_empty() {
-            return self.clone();
-        }
-        let has_more = differing.len() < self.entries().len() || !self.is_known();
-        Self::partial(differing, has_more).with_marks(self.marks)
-    }
-
     fn preview_entries(&self, rest: Option<&str>) -> String {
         let entries = self.entries().iter().map(|entry| {
             let key = hcl::Identifier::new(&*entry.key)

@@ -30,9 +30,7 @@ const MAX_NODES: usize = 500;
 const MAX_INSTANCES: usize = 20;
 /// The length in characters beyond which a hover truncates a value.
 const MAX_VALUE_LENGTH: usize = 200;
-/// The number of characters to keep before the first difference when the start of a value is
-/// dropped.
-const CONTEXT_LENGTH: usize = 40;
+
 /// The maximum number of variables to name in one list.
 const MAX_INPUTS: usize = 3;
 
@@ -260,29 +258,6 @@ impl<'a> ValueReport<'a> {
             .with_marks(marks)
     }
 
-    /// Formats the values of the lines that will be shown. If any is too long for a hover, they are
-    /// shortened in a way that keeps their differences visible.
-    fn shown_values(&self, markup: Markup) -> Vec<String> {
-        let lines = &self.lines[..self.lines.len().min(MAX_NAMES)];
-        let is_long = |text: &str| text.chars().nth(MAX_VALUE_LENGTH).is_some();
-        if matches!(markup, Markup::Plain) || !lines.iter().any(|line| is_long(&line.value)) {
-            return lines.iter().map(|line| line.value.clone()).collect();
-        }
-        let values = lines.iter().map(|line| &line.first.value);
-        let maps: Vec<_> = values
-            .clone()
-            .filter(|it| !it.entries().is_empty() && !it.is_sensitive())
-            .collect();
-        let texts = values.map(|value| value.preview_differences(&maps));
-        let texts: Vec<_> = texts
-            .map(|it| self.snapshot.stacks.redaction().apply(it))
-            .collect();
-        texts
-            .iter()
-            .map(|text| truncate_keeping_difference(text, &texts))
-            .collect()
-    }
-
     pub(crate) fn is_empty(&self) -> bool {
         self.lines.is_empty() && self.unused.is_empty()
     }
@@ -291,12 +266,8 @@ impl<'a> ValueReport<'a> {
     /// out.
     pub(crate) fn describe(&self, markup: Markup, link: Linker) -> Vec<String> {
         let mut lines = vec![markup.code(&self.subject)];
-        lines.extend(
-            self.lines
-                .iter()
-                .zip(self.shown_values(markup))
-                .map(|(line, value)| self.describe_line(line, &value, markup, link)),
-        );
+        let shown = self.lines.iter().take(MAX_NAMES);
+        lines.extend(shown.map(|line| self.describe_line(line, markup, link)));
         if let Some(omitted @ 1..) = self.lines.len().checked_sub(MAX_NAMES) {
             lines.push(format!("and {}", count_noun(omitted, "more value")));
         }
@@ -314,7 +285,11 @@ impl<'a> ValueReport<'a> {
         lines
     }
 
-    fn describe_line(&self, line: &ValueLine, value: &str, markup: Markup, link: Linker) -> String {
+    fn describe_line(&self, line: &ValueLine, markup: Markup, link: Linker) -> String {
+        let value = match markup {
+            Markup::Plain => line.value.clone(),
+            Markup::Markdown => shorten(&line.value, MAX_VALUE_LENGTH),
+        };
         let users = join_first(
             1,
             line.users.len(),
@@ -410,25 +385,6 @@ impl<'a> ValueReport<'a> {
             })
         });
         json!({ "values": Vec::from_iter(lines), "partial": self.is_partial })
-    }
-}
-
-/// Truncates a value. If the part that would remain is identical to another value in `all`, the
-/// start is dropped so that the difference is visible.
-fn truncate_keeping_difference(text: &str, all: &[String]) -> String {
-    let others = all.iter().filter(|other| *other != text);
-    let common = others.map(|other| {
-        text.chars()
-            .zip(other.chars())
-            .take_while(|(a, b)| a == b)
-            .count()
-    });
-    match common.max() {
-        Some(length @ MAX_VALUE_LENGTH..) => {
-            let rest: String = text.chars().skip(length - CONTEXT_LENGTH).collect();
-            format!("…{}", shorten(&rest, MAX_VALUE_LENGTH))
-        }
-        _ => shorten(text, MAX_VALUE_LENGTH),
     }
 }
 

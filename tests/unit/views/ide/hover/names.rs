@@ -264,28 +264,9 @@ fn long_value_is_truncated_and_markdown_in_it_is_escaped() {
 }
 
 #[test]
-fn long_values_are_abbreviated_to_the_parts_that_differ() {
-    let text = indoc! {r#"
-        #- a/main.tf
-        resource "x_y" "a" {
-          count = 2
-          map   = { a = "LONG", b = { same = 1, size = count.index } }
-          list  = ["LONG", count.index]
-        }
-        locals { whole = "LONG" }
-    "#};
+fn explain_shows_a_long_value_in_full() {
     let long = "x".repeat(300);
-    let text = text.replace("LONG", &long);
-    assert_hovers_contain(
-        &text,
-        &[
-            // Only `b.size` differs between the two instances, so the rest becomes `…`.
-            ("map", "\n{ b = { size = 1, … }, … } in a [1]"),
-            // The long string is shortened, but the number that differs stays visible.
-            ("list", r#"xx", 1] in a [1]"#),
-        ],
-    );
-    // Unlike a hover, the command line's report shows the whole value.
+    let text = format!("#- a/main.tf\nprovider \"aws\" {{}}\nlocals {{ whole = \"{long}\" }}\n");
     let snapshot = fixture::Fixture::new(&text).snapshot();
     let report = gantrycd_views::report::ValueReport::find(&snapshot, "local.whole", None).unwrap();
     assert!(report.to_text().contains(&long) && report.to_json().to_string().contains(&long));
