@@ -4,7 +4,6 @@
 //! (*owners*) to the left of their consumers (*readers*). Stacks without any connections go in a
 //! grid underneath. A graph that is too large for this is laid out as [`lists`] instead.
 
-pub(crate) mod groups;
 pub mod layered;
 mod lists;
 pub(crate) mod ranks;
@@ -81,7 +80,7 @@ pub struct Layout {
     pub dependencies: Vec<Route>,
     /// The route of each line between conflicting stacks, in the order of `Graph::duplicate_lines`.
     pub lines: Vec<Route>,
-    /// The top-left corner and text of the title above the grid, or above all lists.
+    /// The top-left corner and text of the title above the grid.
     pub title: Option<(Point, String)>,
     /// The top-left corner and text of each list's label.
     pub labels: Vec<(Point, String)>,
@@ -137,7 +136,7 @@ impl Layout {
         if graph.stacks.len() <= MAX_LAYERED_STACKS && parts.iter().all(layered::is_small_enough) {
             return Self::in_layers(graph, &parts, &unconnected);
         }
-        let mut layout = lists::lay_out(graph, &parts);
+        let mut layout = lists::lay_out(graph);
         layout.route_lines(graph, &BTreeMap::new());
         layout
     }

@@ -463,7 +463,6 @@ fn node(snapshot: &Snapshot, at: StackId) -> GraphNode {
 /// Internal items exposed only for `tests/unit`.
 #[doc(hidden)]
 pub mod internals {
-    pub use crate::layout::groups::group_names;
     pub use crate::layout::ranks::{Arc, Ranks};
     pub use crate::layout::{BOX_HEIGHT, Layout, Point, layered};
 }

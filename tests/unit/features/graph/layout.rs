@@ -9,7 +9,7 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_graph::internals::{Arc, BOX_HEIGHT, Layout, Point, Ranks, group_names, layered};
+use gantrycd_graph::internals::{Arc, BOX_HEIGHT, Layout, Point, Ranks, layered};
 use gantrycd_graph::{Graph, Selection};
 use gantrycd_support::fixture::Fixture;
 
@@ -230,59 +230,26 @@ fn stacks_that_share_a_duplicate_are_laid_out_as_connected() {
 }
 
 #[test]
-fn hundred_stacks_are_split_into_labeled_groups_that_fit_on_a_screen() {
-    // Each of four stages has a `vpc` stack and 24 stacks that read it. The stacks are named either
-    // `live/STAGE/NAME` or `live/NAME/STAGE`, so a stage's group should be labeled `STAGE/*` or
-    // `*/STAGE`.
+fn hundred_stacks_are_listed_by_directory_and_fit_on_a_screen() {
+    // Each of four stages has a `vpc` stack and 24 stacks that read it.
     let stages = ["dev", "production", "sandbox", "staging"];
-    for pattern in ["STAGE/*", "*/STAGE"] {
-        let labels = stages.map(|stage| pattern.replace("STAGE", stage));
-        let mut text = String::new();
-        for label in &labels {
-            let name = |own: &str| format!("live/{}", label.replace('*', own));
-            text += &stack(&name("vpc"), "", &[]);
-            for number in 0..24 {
-                text += &stack(
-                    &name(&format!("email-callbacks-of-team-{number}")),
-                    "",
-                    &[&name("vpc")],
-                );
-            }
+    let mut text = String::new();
+    for stage in stages {
+        let vpc = format!("live/{stage}/vpc");
+        text += &stack(&vpc, "", &[]);
+        for number in 0..24 {
+            let name = format!("live/{stage}/email-callbacks-of-team-{number}");
+            text += &stack(&name, "", &[&vpc]);
         }
-        let layout = lay_out_and_check(&text);
-        assert!(
-            layout.size.x < 1280.0 && layout.size.y < 700.0,
-            "{:?}",
-            layout.size
-        );
-        assert_eq!(layout.title.unwrap().1, "100 stacks in live/");
-        let (corners, found): (Vec<_>, Vec<_>) = layout.labels.into_iter().unzip();
-        assert_eq!(found, labels);
-        // The groups are side by side, and a box doesn't repeat the directories in its group's
-        // label.
-        assert!(corners.iter().all(|corner| corner.y == corners[0].y));
-        assert!(layout.captions.iter().all(|it| !it.name.contains('/')));
-        // Each edge points up to its group's `vpc` stack.
-        assert_eq!(layout.dependencies.len(), 96);
-        assert!(
-            layout
-                .dependencies
-                .iter()
-                .all(|route| route[1].y < route[0].y)
-        );
     }
-}
-
-#[test]
-fn stack_names_with_the_same_backend_file_suffix_are_grouped_together() {
-    // `NAME@production` is the stack `NAME` with the backend file `production`. The `é` checks that
-    // names are split at character boundaries.
-    let names =
-        (0..20).flat_map(|number| ["production", "staging"].map(|it| format!("é{number}@{it}")));
-    let names = Vec::from_iter(names);
-    let groups = group_names(&Vec::from_iter(names.iter().map(String::as_str)));
-    assert_eq!(groups.len(), 2);
-    // A group's key is the prefix and suffix that its names share. The first member of this group
-    // is `names[1]`, which is shown as `é0`.
-    assert_eq!(groups[&("", "@staging")][0], (1, "é0"));
+    let layout = lay_out_and_check(&text);
+    assert!(
+        layout.size.x < 1280.0 && layout.size.y < 700.0,
+        "{:?}",
+        layout.size
+    );
+    let labels: Vec<_> = layout.labels.into_iter().map(|(_, text)| text).collect();
+    assert_eq!(labels, stages.map(|stage| format!("live/{stage}/*")));
+    // A box doesn't repeat the directory in its label.
+    assert!(layout.captions.iter().all(|it| !it.name.contains('/')));
 }
