@@ -7,13 +7,9 @@
 use std::fmt::Write;
 
 use gantrycd_base::text::escape_control_characters;
-use gantrycd_views::report::uses::describe_link;
 use gantrycd_views::report::{OutputSyntax, escape_output};
 
-use super::{Graph, timing_name};
-
-/// The maximum number of objects listed in a tooltip.
-const MAX_TOOLTIP_LINES: usize = 12;
+use super::Graph;
 
 /// Renders the graph with upstream stacks to the left of their consumers.
 pub(super) fn render(graph: &Graph) -> String {
@@ -41,21 +37,12 @@ pub(super) fn render(graph: &Graph) -> String {
     }
     for dependency in &graph.dependencies {
         let reads = &dependency.reads;
-        let objects = reads.iter().map(|read| {
-            let identity = graph.snapshot.object_of(read);
-            identity.map_or_else(|| read.kind().to_owned(), ToString::to_string)
-        });
-        let uses = dependency
-            .uses
-            .iter()
-            .map(|it| describe_link(it, graph.snapshot));
         _ = writeln!(
             out,
-            "  {} -> {} [label=\"{}\", edgetooltip=\"{}\"{}{}{}]",
+            "  {} -> {} [label=\"{}\"{}{}{}]",
             quote(graph.name(dependency.reader)),
             quote(graph.name(dependency.owner)),
             dependency.label(),
-            tooltip(objects.chain(uses), reads.len() + dependency.uses.len()),
             cycle_style(dependency.cycle),
             if dependency.is_recorded() {
                 ""
@@ -70,34 +57,16 @@ pub(super) fn render(graph: &Graph) -> String {
         );
     }
     for line in &graph.duplicate_lines {
-        let objects = line.duplicates.iter().map(|index| {
-            let group = graph.duplicates[*index];
-            let realm = group.key.realm.as_ref().map(|realm| format!(" in {realm}"));
-            let realm = realm.unwrap_or_default();
-            let timing = timing_name(group.shown_timing());
-            format!("{}{realm}, {timing}", group.key.id)
-        });
-        let objects = objects.chain(line.overlaps.iter().map(|it| graph.describe_overlap(*it)));
         let [a, b] = line.stacks.map(|stack| quote(graph.name(stack)));
         _ = writeln!(
             out,
-            "  {a} -> {b} [label=\"{}\", edgetooltip=\"{}\", dir=none, style=dashed, \
+            "  {a} -> {b} [label=\"{}\", dir=none, style=dashed, \
              color=\"#be123c\", fontcolor=\"#be123c\", constraint=false]",
             line.label(),
-            tooltip(objects, line.duplicates.len() + line.overlaps.len()),
         );
     }
     out.push_str("}\n");
     out
-}
-
-fn tooltip(lines: impl Iterator<Item = String>, count: usize) -> String {
-    let shown = lines.take(MAX_TOOLTIP_LINES).map(|line| escape(&line));
-    let shown = shown.collect::<Vec<_>>().join("\\n");
-    match count.saturating_sub(MAX_TOOLTIP_LINES) {
-        0 => shown,
-        more => format!("{shown}\\nand {more} more"),
-    }
 }
 
 fn quote(name: &str) -> String {

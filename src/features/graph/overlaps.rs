@@ -80,19 +80,6 @@ impl<'a> Graph<'a> {
                 overlaps,
             }));
     }
-
-    /// Describes the overlap at `index`, for example `slot overlap caused by
-    /// aws_s3_bucket_policy.logs in live/web`.
-    pub(super) fn describe_overlap(&self, index: usize) -> String {
-        let overlap = self.overlaps[index];
-        let relation = relation_name(overlap);
-        let address = overlap
-            .causing_row()
-            .and_then(|row| self.snapshot.address_text(row));
-        let address = address.as_deref().unwrap_or("a resource");
-        let stack = overlap.causes[0].stack.label();
-        format!("{relation} overlap caused by {address} in {stack}")
-    }
 }
 
 impl DuplicateLine {

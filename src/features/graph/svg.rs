@@ -6,7 +6,6 @@
 //! objects. The `<g>` elements also set their colors as attributes, for viewers that don't support
 //! CSS variables.
 
-use std::collections::BTreeSet;
 use std::fmt::Write;
 
 use gantrycd_base::text::{count_noun, escape_control_characters};
@@ -166,29 +165,8 @@ fn draw_dependency(
     );
 }
 
-/// Builds a dependency's tooltip, such as `web depends on network: reads the state and uses 2
-/// objects`.
+/// Builds a dependency's tooltip, such as `web depends on network`.
 fn describe_dependency(graph: &Graph, dependency: &GraphDependency) -> String {
-    let reads = &dependency.reads;
-    let read = match reads.iter().filter_map(|read| read.owner.row()).count() {
-        0 => "the state".to_owned(),
-        objects if objects == reads.len() => count_noun(objects, "object"),
-        objects => format!("the state and {}", count_noun(objects, "object")),
-    };
-    let used = dependency
-        .uses
-        .iter()
-        .map(|used| &used.owner)
-        .collect::<BTreeSet<_>>()
-        .len();
-    let parts = match (reads.len(), used) {
-        (_, 0) => format!("reads {read}"),
-        _ if dependency.is_only_possible() => format!("may use {}", count_noun(used, "object")),
-        (0, _) => format!("uses {}", count_noun(used, "object")),
-        _ => format!("reads {read} and uses {}", count_noun(used, "object")),
-    };
-    let is_declared = reads.iter().any(|read| read.is_declared());
-    let kind = if is_declared { " (declared)" } else { "" };
     let reader = graph.name(dependency.reader);
     let owner = graph.name(dependency.owner);
     let verb = if dependency.is_only_possible() {
@@ -196,7 +174,7 @@ fn describe_dependency(graph: &Graph, dependency: &GraphDependency) -> String {
     } else {
         "depends"
     };
-    format!("{reader} {verb} on {owner}: {parts}{kind}")
+    format!("{reader} {verb} on {owner}")
 }
 
 fn draw_duplicate(out: &mut String, graph: &Graph, at: usize, line: &DuplicateLine, route: &Route) {
@@ -208,11 +186,7 @@ fn draw_duplicate(out: &mut String, graph: &Graph, at: usize, line: &DuplicateLi
         "duplicate"
     };
     let [a, b] = line.stacks.map(|stack| graph.name(stack));
-    let title = escape(&match (line.duplicates.len(), line.overlaps.len()) {
-        (1, 0) => format!("{a} and {b} manage the same object"),
-        (count, 0) => format!("{a} and {b} manage {count} of the same objects"),
-        _ => format!("{a} and {b} have {}", line.label()),
-    });
+    let title = escape(&format!("{a} and {b} have {}", line.label()));
     let path = path_data(route);
     _ = writeln!(
         out,

@@ -36,7 +36,7 @@ fn commands_name_the_stack_that_a_remote_state_block_reads() {
     for (arguments, expected) in [
         (
             &["graph", "--format", "svg"][..],
-            "live/web depends on live/account: reads the state and 3 objects and uses 4 objects",
+            "live/web depends on live/account",
         ),
         (&["graph", "--format", "json"], r#""kind": "remote-state""#),
         (

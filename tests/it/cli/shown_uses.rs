@@ -108,7 +108,7 @@ fn every_graph_format_shows_the_use_of_another_stacks_subnet_id_without_reportin
     for (format, expected) in [
         ("dot", r#""web" -> "net" [label="1 use""#),
         ("mermaid", "n1 --o|1 use| n0"),
-        ("svg", "<title>web depends on net: uses 1 object</title>"),
+        ("svg", "<title>web depends on net</title>"),
         ("html", r#""attribute":"subnet_id""#),
     ] {
         let text = text_output(&workspace, &format!("graph --format {format}"));

@@ -145,13 +145,8 @@ fn dependencies_block_appears_in_the_export_and_the_graph() {
     );
     // The block links whole units, so neither end has a resource address.
     assert!(dependency["reader"]["address"].is_null() && dependency["owner"]["address"].is_null());
-    for format in ["dot", "svg", "json"] {
-        assert!(
-            run(workspace.root(), &["graph", "--format", format])
-                .out
-                .contains("declared")
-        );
-    }
+    let graph = run(workspace.root(), &["graph", "--format", "json"]);
+    assert!(graph.out.contains("declared"));
 }
 
 #[test]

@@ -395,16 +395,14 @@ fn dot_output_lists_stacks_and_edges_with_names_escaped() {
               "live/b" [label="live/b\n1 known object"]
               "x" [label="x\n1 known object"]
               "y" [label="y\n1 known object"]
-              "live/b" -> "live/a" [label="1", edgetooltip="arn:aws:sqs:eu-west-1:111122223333:live/a in realm one"]
-              "x" -> "y" [label="1 duplicate", edgetooltip="arn:aws:s3:::logs, now", dir=none, style=dashed, color="#be123c", fontcolor="#be123c", constraint=false]
+              "live/b" -> "live/a" [label="1"]
+              "x" -> "y" [label="1 duplicate", dir=none, style=dashed, color="#be123c", fontcolor="#be123c", constraint=false]
             }
         "##}
     );
     let odd = render(&odd_workspace(), GraphFormat::Dot);
     let name = r##""a\"b\\c<d>&amp;e`f#g;'h<∕script><!--""##;
     assert!(odd.contains(&format!(r#"  {name} -> "b" ["#)), "{odd}");
-    let id = r#"edgetooltip="</script><!--\"&amp;, until-applied""#;
-    assert!(odd.contains(id), "{odd}");
 }
 
 #[test]
