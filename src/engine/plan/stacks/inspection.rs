@@ -3,14 +3,13 @@
 //! For example, hovering over `local.name` only requires evaluating that local value. These queries
 //! don't predict any resource changes, so a `LazyStack` can answer them without being planned.
 
-use gantrycd_identity::ModulePath;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::NodeId;
 use gantrycd_inputs::terragrunt::{DependentInput, list_sensitive_strings};
 use gantrycd_language::eval::{Budget, Value};
 use gantrycd_language::syntax::Expression;
 
-use crate::evaluation::{BlockInstances, Evaluation, InspectedExpression, InspectedValue};
+use crate::evaluation::{Evaluation, InspectedExpression, InspectedValue};
 
 use super::lazy_stack::LazyStack;
 
@@ -59,22 +58,5 @@ impl LazyStack {
         let inputs =
             Evaluation::new(tree, &self.input_variables, &context).hide_passed_inputs(&unit.inputs);
         value.mark_secrets_by_content(&list_sensitive_strings(&inputs))
-    }
-
-    /// Returns the path of every instance of the module call `name` in module `caller`, or `None`
-    /// if the instances are unknown. This works even if the called module wasn't loaded.
-    pub fn call_instances(&self, caller: NodeId, name: &str) -> Option<Vec<ModulePath>> {
-        let context = self.evaluation_context();
-        let evaluation = Evaluation::new(self.tree.as_ref()?, &self.input_variables, &context);
-        let call = self.node_module(caller).calls.get(name)?;
-        let mut paths = Vec::new();
-        for (instance, path) in evaluation.module_instances(caller)? {
-            let BlockInstances::Known(known) = evaluation.block_instances(instance, call) else {
-                return None;
-            };
-            let steps = known.all.iter().map(|it| (name.into(), it.key().cloned()));
-            paths.extend(steps.map(|step| path.steps().iter().cloned().chain([step]).collect()));
-        }
-        Some(paths)
     }
 }

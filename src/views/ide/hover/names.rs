@@ -1,29 +1,21 @@
 //! Builds the hover for a name in the code, by working out what it refers to.
 //!
 //! A reference such as `aws_s3_bucket.logs.arn` shows the same hover as the resource's block. A
-//! module call lists its instances and the objects they manage. Variables, locals and outputs are
-//! handed off to the sibling modules `values` and `outputs`.
+//! module call lists the objects that it manages. Variables, locals and outputs are handed off to
+//! the sibling modules `values` and `outputs`.
 
-use std::collections::BTreeSet;
-
-use gantrycd_base::text::{MAX_NAMES, Span, count_noun, join_names};
-use gantrycd_claims::RowRef;
+use gantrycd_base::text::{MAX_NAMES, Span};
 use gantrycd_identity::Mode;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::is_module_file;
 use gantrycd_language::syntax::{Body, SyntaxPath};
 
+use super::units::has_claim;
 use crate::ide::file_syntax::{ArgumentKind, read_body};
 use crate::ide::namespace::Namespace;
-use crate::report::markdown::code;
 use crate::report::{BlockObjects, used_by_rows};
 
-use super::units::claiming_rows;
-use super::{Hover, HoverPrinter, stack_phrase};
-
-/// The maximum number of uses of the enclosing module for which a module call's objects are listed.
-/// Each one requires planning its stack.
-const MAX_NODES: usize = 16;
+use super::{Hover, HoverPrinter};
 
 impl HoverPrinter<'_> {
     pub(super) fn name(&self, file: &ConfigFile, offset: u32) -> Option<Hover> {
@@ -114,74 +106,25 @@ impl HoverPrinter<'_> {
         self.resource(&block.file, &block.block())
     }
 
-    /// Describes a module call's instances and the objects they manage.
+    /// Describes the objects that a module call manages.
     fn module_call(&self, file: &ConfigFile, name: &str) -> Option<String> {
-        let nodes = self.snapshot.nodes_of_file(file);
-        self.snapshot
-            .module_node(*nodes.first()?)
-            .module
-            .calls
-            .get(name)?;
-        let mut lines = Vec::new();
-        let mut rows = BTreeSet::new();
-        for at in nodes.iter().take(MAX_NODES) {
-            let stack = self.snapshot.stacks.plan(at.stack);
-            let instances = match self
-                .snapshot
-                .stacks
-                .lazy(at.stack)
-                .call_instances(at.node, name)
-            {
-                None => "unknown instances".to_owned(),
-                Some(paths) if paths.is_empty() => "no instances".to_owned(),
-                Some(paths) => join_names(paths.iter().map(code), ", "),
-            };
-            let tree = stack.tree.as_ref()?;
-            let calls = [tree.call_path(at.node), vec![name.into()]].concat();
-            let is_inside = |row: &RowRef| {
-                self.snapshot
-                    .planned_address(*row)
-                    .module
-                    .steps()
-                    .iter()
-                    .take(calls.len())
-                    .map(|it| &*it.0)
-                    .eq(calls.iter().map(|it| &**it))
-            };
-            let own: Vec<_> = claiming_rows(stack).filter(is_inside).collect();
-            let unread = tree
-                .child(at.node, name)
-                .map_or("; the module couldn't be read", |_| "");
-            lines.push(format!(
-                "In {}: {instances}, managing {}{unread}",
-                stack_phrase(&stack.name),
-                count_noun(own.len(), "known object")
-            ));
-            rows.extend(own);
-        }
-        lines.extend(
-            (nodes.len() > MAX_NODES).then(|| format!("and {} more", nodes.len() - MAX_NODES)),
-        );
         let objects = BlockObjects::for_call(self.snapshot, file, name);
-        let objects = self.describe_objects(&rows.into_iter().collect::<Vec<_>>(), &objects);
-        join_paragraphs([Some(lines.join("  \n")), objects])
+        self.describe_objects(&objects)
     }
 
-    /// Describes the objects of a module call or Terragrunt unit. Lists `known`, the resource
-    /// instances that have an identity, and then the relationships of all `objects`, matching the
-    /// counts in the code lenses.
-    pub(super) fn describe_objects(
-        &self,
-        known: &[RowRef],
-        objects: &BlockObjects,
-    ) -> Option<String> {
+    /// Describes the objects of a module call or Terragrunt unit. Lists the resource instances that
+    /// have an identity, and then the relationships of all `objects`, matching the counts in the
+    /// code lenses.
+    pub(super) fn describe_objects(&self, objects: &BlockObjects) -> Option<String> {
+        let mut known = objects.rows.clone();
+        known.retain(|row| has_claim(self.snapshot.row(*row)));
         let mut related = objects.related(self.snapshot);
         related.extend(used_by_rows(self.snapshot, &objects.rows));
         let lines = self.describe_related(&objects.rows, related);
         join_paragraphs([
             (!known.is_empty()).then(|| {
                 self.list_separately(
-                    &self.describe_rows(known),
+                    &self.describe_rows(&known),
                     known.len().saturating_sub(MAX_NAMES),
                 )
             }),

@@ -5,9 +5,8 @@
 //! which objects the unit manages and which other stacks depend on it.
 
 use gantrycd_base::text::{capitalize, count_noun, join_names};
-use gantrycd_claims::RowRef;
 use gantrycd_inputs::config::ConfigFile;
-use gantrycd_plan::Stack;
+use gantrycd_plan::{ResolvedRow, Stack};
 
 use crate::report::BlockObjects;
 use crate::report::markdown::{prose, stack_with_noun};
@@ -34,13 +33,9 @@ impl HoverPrinter<'_> {
             .iter()
             .map(|unit| &**self.snapshot.stacks.plan(*unit))
             .collect();
-        let rows: Vec<_> = stacks
-            .iter()
-            .flat_map(|stack| claiming_rows(stack))
-            .collect();
         let mut markdown = join_names(stacks.iter().map(|it| describe_unit(it)), "  \n");
         let objects = BlockObjects::for_units(self.snapshot, units);
-        if let Some(objects) = self.describe_objects(&rows, &objects) {
+        if let Some(objects) = self.describe_objects(&objects) {
             markdown += &format!("\n\n{objects}");
         }
         let span = block.header;
@@ -48,19 +43,14 @@ impl HoverPrinter<'_> {
     }
 }
 
-/// Lists the managed resource instances in a stack that have an identity, either now or after the
-/// next apply.
-pub(super) fn claiming_rows(stack: &Stack) -> impl Iterator<Item = RowRef> {
-    let rows = stack.rows.unpack_all().iter_enumerated();
-    let claiming = rows.filter(|(_, row)| row.recorded_claim().or(row.predicted_claim()).is_some());
-    claiming.map(|(row, _)| RowRef {
-        stack: stack.id,
-        row,
-    })
+/// Whether a managed resource instance has an identity, either now or after the next apply.
+pub(super) fn has_claim(row: &ResolvedRow) -> bool {
+    row.recorded_claim().or(row.predicted_claim()).is_some()
 }
 
 fn describe_unit(stack: &Stack) -> String {
-    let objects = count_noun(claiming_rows(stack).count(), "known object");
+    let rows = stack.rows.unpack_all().iter();
+    let objects = count_noun(rows.filter(|row| has_claim(row)).count(), "known object");
     let mut text =
         capitalize(&stack_with_noun("the unit", &stack.name)) + &format!(" manages {objects}.");
     if stack.is_never_applied() {

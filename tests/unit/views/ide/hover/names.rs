@@ -383,10 +383,7 @@ fn hover_on_a_reference_or_output_shows_the_cloud_object_that_it_refers_to() {
         &[
             // In the module, on `aws_iam_role.ci.arn`.
             ("ci.arn", arn),
-            (
-                "module \"m",
-                r#"In stack a: module.m["x"], managing 1 known object"#,
-            ),
+            ("module \"m", arn),
             // In stack `a`, on the value and the header of `output "role"`.
             ("module.m", arn),
             ("output \"role", "Read by [stack b](b/main.tf:5)"),
