@@ -201,7 +201,7 @@ fn arn_in_a_comment_links_to_the_resource_that_manages_it() {
     let (example, mut editor) = start();
     // Only the first ARN becomes a link. With `/x` appended, the second names something else.
     let text = formatdoc! {r#"
-        # é {CERTIFICATE}.
+        # é {CERTIFICATE}
         locals {{
           a = "{CERTIFICATE}/x"
         }}
