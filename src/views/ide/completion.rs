@@ -5,7 +5,6 @@
 //! covers `gantrycd.hcl`, the GitHub settings file and workflows.
 
 mod allow_comment;
-mod heredoc;
 mod ignore_comment;
 mod outputs;
 mod tags;

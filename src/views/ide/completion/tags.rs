@@ -17,7 +17,6 @@ use gantrycd_identity::{Realm, TagScheme};
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_language::syntax::{CursorContext, CursorWord, WordKind};
 
-use super::heredoc::isolate_heredoc;
 use super::{Completion, CompletionKind, closers};
 
 /// A quoted key that doesn't occur in real files. It is inserted at the cursor to trace where the
@@ -30,15 +29,9 @@ pub(super) fn complete(
     file: &ConfigFile,
     offset: u32,
 ) -> Option<Vec<Completion>> {
-    let heredoc = snapshot
-        .is_terragrunt_file(&file.path)
-        .then(|| isolate_heredoc(file, offset));
-    let heredoc = heredoc.flatten();
-    let code = heredoc.as_ref().unwrap_or(file);
-    let cursor = code.syntax()?.cursor_context(offset)?;
+    let cursor = file.syntax()?.cursor_context(offset)?;
     let completer = TagCompleter {
-        source: code.source(),
-        around_heredoc: heredoc.as_ref().map(|_| file.source()),
+        source: file.source(),
         path: &file.path,
         offset,
         cursor: &cursor,
@@ -67,8 +60,6 @@ pub(super) fn follows_realm_key(snapshot: &Snapshot, file: &ConfigFile, offset: 
 /// The source text and syntactic context of one completion request.
 struct TagCompleter<'a> {
     source: &'a Source,
-    /// The whole file, if `source` contains only the code from one of its heredocs.
-    around_heredoc: Option<&'a Source>,
     path: &'a Arc<Path>,
     offset: u32,
     cursor: &'a CursorContext,
@@ -282,13 +273,10 @@ impl TagCompleter<'_> {
         let mut first = None;
         for closer in once("").chain(closers(self.cursor)) {
             closing.push_str(closer);
-            let edited = |source: &Source| {
-                let text = source.text();
-                let range = span.range();
-                let changed = [&text[..range.start], entry, &closing, &text[range.end..]].concat();
-                ConfigFile::parse(self.path.clone(), Source::new(&changed))
-            };
-            let file = edited(self.source);
+            let text = self.source.text();
+            let range = span.range();
+            let changed = [&text[..range.start], entry, &closing, &text[range.end..]].concat();
+            let file = ConfigFile::parse(self.path.clone(), Source::new(&changed));
             let Some(probe_entry) = file.entry_at(key) else {
                 continue;
             };
@@ -303,7 +291,7 @@ impl TagCompleter<'_> {
             };
             let probed = ProbedFile {
                 other_keys: beside.collect(),
-                file: self.around_heredoc.map_or(file, edited).into(),
+                file: file.into(),
                 probe_key: key,
             };
             if is_valid {

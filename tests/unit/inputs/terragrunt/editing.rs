@@ -205,8 +205,6 @@ fn identity_tag_keys_are_completed_only_in_maps_that_end_up_as_resource_tags() {
                 }"#},
             2,
         ),
-        // The provider's default tags already have the realm key, so only the other is offered.
-        ("# in the heredoc", "\"gan$0\"", 1),
         // Another input, a local in `env.hcl` and a provider argument never reach any tags.
         (r#"{ name = "a" }"#, "{ other = { gan$0 } }", 0),
         (r#"{ name = "live" }"#, "{ tags = { gan$0 } }", 0),
