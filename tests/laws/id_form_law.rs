@@ -84,7 +84,14 @@ fn list_hovers(fixture: &Fixture) -> BTreeMap<String, String> {
     for file in parse_files(fixture) {
         for block in file.blocks().filter(|it| it.keyword == "resource") {
             let (settings, link) = (Default::default(), |_: &_| String::new());
-            let hover = ide::hover(&snapshot, &settings, &file.path, block.span.start, &link);
+            let hover = ide::hover(
+                &snapshot,
+                &settings,
+                &file.path,
+                block.span.start,
+                &link,
+                Default::default(),
+            );
             let header = file.source().slice(block.span).lines().next().unwrap();
             let key = format!("{} {header}", snapshot.relative(&file.path));
             hovers.extend(hover.map(|it| (key, it.markdown)));

@@ -744,7 +744,14 @@ pub fn hover_with(editor: &Value, text: &str) -> Option<String> {
         format!("{}:{line}", snapshot.relative(&location.path))
     };
     let (editor, _) = read_editor_settings(editor);
-    let hover = ide::hover(&snapshot, &editor, &fixture.path(&name), cursor, &link)?;
+    let hover = ide::hover(
+        &snapshot,
+        &editor,
+        &fixture.path(&name),
+        cursor,
+        &link,
+        Default::default(),
+    )?;
     // Drop the state's age, which is always the same because the file was just written.
     Some(
         hover

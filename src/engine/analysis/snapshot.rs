@@ -43,7 +43,6 @@ use gantrycd_base::cache::Cache;
 use gantrycd_base::text::{Source, Span};
 use gantrycd_claims::{
     ClaimIndex, Duplicate, IdentityMatches, ObjectKey, RowOrStack, RowRef, StackDependency,
-    dependencies_on,
 };
 use gantrycd_identity::{Address, Identity, IdentityRegistry, Realm, Trace};
 use gantrycd_inputs::config::{BlockHeader, BlockRef, ConfigFile, Generator};
@@ -176,11 +175,6 @@ impl Snapshot {
     /// Returns the dependencies that `stack` has on other stacks.
     pub fn dependencies_of(&self, stack: StackId) -> &[StackDependency] {
         self.claims.dependencies_of(stack)
-    }
-
-    /// Returns the dependencies on the object that `owner` manages, sorted by consumer.
-    pub fn dependencies_on(&self, owner: RowRef) -> Vec<StackDependency> {
-        dependencies_on(&self.claims, owner)
     }
 
     /// Returns the dependencies of the given data source instances.

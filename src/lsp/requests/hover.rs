@@ -61,7 +61,7 @@ pub(super) fn to_markup(markdown: String, is_plain: bool) -> lsp::MarkupContent 
 pub(crate) fn hover(file: &OpenFile, offset: u32) -> Option<lsp::Hover> {
     let hints = find_hints(file, Span::empty_at(offset as usize));
     hover_with(file, offset, |snapshot, settings, path, offset, link| {
-        ide::hover_with_hints(snapshot, settings, path, offset, link, hints)
+        ide::hover(snapshot, settings, path, offset, link, hints)
     })
 }
 

@@ -67,16 +67,6 @@ pub fn hover(
     path: &Path,
     offset: u32,
     link: LinkBuilder,
-) -> Option<Hover> {
-    hover_with_hints(snapshot, editor, path, offset, link, StateHints::default())
-}
-
-pub fn hover_with_hints(
-    snapshot: &Snapshot,
-    editor: &Settings,
-    path: &Path,
-    offset: u32,
-    link: LinkBuilder,
     hints: StateHints,
 ) -> Option<Hover> {
     let file = snapshot.file(snapshot.used_path(path))?;

@@ -5,8 +5,7 @@
 //! reads a bucket whose block was deleted.
 
 use gantrycd_identity::Address;
-use gantrycd_inputs::project::StackId;
-use gantrycd_plan::{NewRead, ScopeKey, UniqueName};
+use gantrycd_plan::{ScopeKey, UniqueName};
 
 use crate::index::ClaimIndex;
 use crate::index::facts::StackFacts;
@@ -14,7 +13,6 @@ use crate::model::{ObjectKey, RowRef};
 
 /// The ID of an object that a stack manages, either now or after its next apply.
 pub struct ManagedId<'a> {
-    pub stack: StackId,
     pub address: &'a Address,
     pub id: &'a str,
     /// If the account or project part of the ID is unknown, the entry in the `scopes` setting that
@@ -35,7 +33,6 @@ impl StackFacts {
                 UniqueName::Slot(_) => None,
             });
         (known.chain(unscoped)).map(|(address, id, missing_scope)| ManagedId {
-            stack: self.id,
             address,
             id,
             missing_scope,
@@ -54,11 +51,5 @@ impl ClaimIndex {
         let managers = uses.managers.iter().map(|manager| manager.row());
         let readers = uses.readers.iter().map(|reader| reader.row());
         managers.chain(readers).collect()
-    }
-
-    /// Lists the blocks in all stacks that look up an object they haven't read before.
-    pub fn new_reads(&self) -> impl Iterator<Item = (StackId, &NewRead)> {
-        self.all_facts()
-            .flat_map(|facts| facts.new_reads.iter().map(|read| (facts.id, read)))
     }
 }

@@ -77,12 +77,3 @@ pub enum SharedKey {
     /// an object with an identity, `Object` is used instead.
     LostIds(RowRef),
 }
-
-impl SharedKey {
-    pub fn object(&self) -> Option<&ObjectKey> {
-        match self {
-            SharedKey::Object(key) => Some(key),
-            SharedKey::Overlap(_) | SharedKey::State(_) | SharedKey::LostIds(_) => None,
-        }
-    }
-}

@@ -65,10 +65,6 @@ impl WorkspaceFile {
 }
 
 impl Workspace {
-    pub fn settings(&self) -> &Settings {
-        &self.workspace_file.settings
-    }
-
     /// Reads the settings before all other files, because they decide which files are read.
     pub(super) fn preload_settings(&mut self) {
         self.workspace_file = self.read_settings(|path| {

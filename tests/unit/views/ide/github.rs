@@ -219,7 +219,14 @@ fn truncating_a_file_or_deleting_a_character_never_causes_a_panic() {
                 workspace.open_document(path, Source::new(&[&text[..cursor], rest].concat()));
                 let (snapshot, _) = analyzer.update(&mut workspace);
                 ide::completion(&snapshot, path, cursor as u32);
-                ide::hover(&snapshot, &editor, path, cursor as u32, &|_| String::new());
+                ide::hover(
+                    &snapshot,
+                    &editor,
+                    path,
+                    cursor as u32,
+                    &|_| String::new(),
+                    Default::default(),
+                );
             }
         }
     }

@@ -98,8 +98,15 @@ fn lenses_references_and_hovers_do_not_evaluate_cached_downstream_stacks_again()
     // subnet's header.
     assert_eq!(references(&snapshot, &path, 0, false), lens.targets);
     assert!(
-        gantrycd_views::ide::hover(&snapshot, &Default::default(), &path, 0, &|_| String::new())
-            .is_some()
+        gantrycd_views::ide::hover(
+            &snapshot,
+            &Default::default(),
+            &path,
+            0,
+            &|_| String::new(),
+            Default::default()
+        )
+        .is_some()
     );
     // Only the stack of the open file was planned, not its consumers.
     let planned = snapshot

@@ -340,7 +340,11 @@ fn dump_stack(out: &mut String, snapshot: &Snapshot, stack: &Stack) {
             out,
             "  {address} {details:?} {refactoring:?} {location:?} {group:?}"
         );
-        _ = writeln!(out, "    {:?}", snapshot.dependencies_on(row));
+        _ = writeln!(
+            out,
+            "    {:?}",
+            gantrycd_claims::dependencies_on(&snapshot.claims, row)
+        );
     }
     for it in &stack.resource_configs {
         let provider_block = it.provider.block.as_ref().map(|it| it.block().header);

@@ -587,7 +587,10 @@ fn new_data_source_depends_on_an_object_without_managing_it() {
         dependency.owner.row().unwrap(),
         dependency.reader.row().unwrap(),
     );
-    assert_eq!(snapshot.dependencies_on(owner), [*dependency]);
+    assert_eq!(
+        gantrycd_claims::dependencies_on(&snapshot.claims, owner),
+        [*dependency]
+    );
     assert_eq!(snapshot.dependencies_of(net), []);
 
     // The data source manages no object before or after the apply, and hasn't read one yet.

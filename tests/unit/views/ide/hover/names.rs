@@ -54,6 +54,7 @@ fn assert_hides_secret(text: &str) {
                 &file.path,
                 offset,
                 &|_| String::new(),
+                Default::default(),
             );
             assert!(!format!("{hover:?}").contains("hunter2"), "{hover:?}");
         }

@@ -421,7 +421,10 @@ fn aws_subnets_data_source_depends_on_each_subnet_that_it_found() {
     let addresses = Vec::from_iter(owners.iter().map(|it| snapshot.address(*it).to_string()));
     assert_eq!(addresses, ["aws_subnet.x[0]", "aws_subnet.x[1]"]);
     // The same dependency is found when starting from the first subnet.
-    assert_eq!(snapshot.dependencies_on(owners[0]).len(), 1);
+    assert_eq!(
+        gantrycd_claims::dependencies_on(&snapshot.claims, owners[0]).len(),
+        1
+    );
 }
 
 /// Returns the titles of the findings when a saved plan changes the VPC, which is in a module that
