@@ -5,25 +5,20 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_base::text::{capitalize, count_noun, join_names, stack_label};
+use gantrycd_base::text::{capitalize, join_names, stack_label};
 use gantrycd_checks::{format_age, published_age};
 
 use crate::report::RelationElsewhere;
 use crate::report::markdown::{code, link, stack_with_noun};
 
-/// Formats a lens title such as `read by 4 stacks, 3 outside this workspace`.
+/// Formats a lens title such as `read by 3 stacks in other repositories`.
 ///
-/// `related` must not be empty, and all its entries must have the same relation. `here` is the
-/// number of stacks in the workspace with that relation.
-pub(super) fn lens_title(related: &[RelationElsewhere], here: usize) -> String {
+/// `related` must not be empty, and all its entries must have the same relation.
+pub(super) fn lens_title(related: &[RelationElsewhere]) -> String {
     let stacks: BTreeSet<_> = related.iter().map(|it| it.row.stack.state_key).collect();
-    let who = match (here, stacks.len()) {
-        (0, 1) => stack_label(&related[0].row.stack.full_name()),
-        (0, count) => format!("{count} stacks in other repositories"),
-        (_, count) => format!(
-            "{}, {count} outside this workspace",
-            count_noun(here + count, "stack")
-        ),
+    let who = match stacks.len() {
+        1 => stack_label(&related[0].row.stack.full_name()),
+        count => format!("{count} stacks in other repositories"),
     };
     format!("{} {who}", related[0].relation.phrase())
 }

@@ -91,11 +91,15 @@ pub fn lens(snapshot: &Snapshot, path: &Path, start: u32, relation: RowRelation)
     if related.is_empty() {
         return here;
     }
+    let mut title = elsewhere::lens_title(&related);
+    if let Some(here) = &here {
+        title = format!("{}; {title}", here.title);
+    }
     Some(Lens {
         span: block.header,
         relation,
         only_stack: None,
-        title: elsewhere::lens_title(&related, count_stacks(snapshot, file, &block, relation)),
+        title,
         targets: here.map(|lens| lens.targets).unwrap_or_default(),
         link: related.iter().find_map(|it| it.row.url()),
     })
@@ -120,33 +124,6 @@ pub fn join_lens_titles(parts: &[Lens]) -> String {
         );
     }
     titles.join("; ")
-}
-
-/// Counts the stacks in the workspace that have `relation` to the block.
-fn count_stacks(
-    snapshot: &Snapshot,
-    file: &ConfigFile,
-    block: &BlockHeader,
-    relation: RowRelation,
-) -> usize {
-    if let Some(name) = block.label()
-        && block.keyword == "output"
-    {
-        return output_readers::count_stacks(snapshot, file, name);
-    }
-    let objects = BlockObjects::new(snapshot, file, block);
-    let stacks = objects
-        .related(snapshot)
-        .into_iter()
-        .filter(|it| it.relation == relation)
-        .map(|it| it.end.stack());
-    let states = ReadStates::new(snapshot, &objects.rows)
-        .into_iter()
-        .flat_map(|it| it.0.into_keys());
-    stacks
-        .chain(states.map(|owner| owner.stack))
-        .collect::<BTreeSet<_>>()
-        .len()
 }
 
 fn lens_within_workspace(

@@ -36,15 +36,6 @@ pub(super) fn lens_spans(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Span> {
     outputs.map(|block| block.header).collect()
 }
 
-/// Counts the stacks that read the output `name` declared in `file`.
-pub(super) fn count_stacks(snapshot: &Snapshot, file: &ConfigFile, name: &str) -> usize {
-    find_reads(snapshot, file, name)
-        .into_iter()
-        .map(|(stack, _)| stack)
-        .collect::<BTreeSet<_>>()
-        .len()
-}
-
 /// Builds the lens title and targets for an `output` block, or returns `None` if no stack reads it.
 pub(super) fn lens(
     snapshot: &Snapshot,

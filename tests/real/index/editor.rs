@@ -248,7 +248,7 @@ fn code_lens_counts_consumers_inside_and_outside_the_workspace() {
     );
     let mut editor = IndexEditor::start(&events, &index.url("reader"), SALES);
     // The first lens is on the topic, and the second on the output.
-    let lenses = editor.expect_lenses(&["read by 2 stacks, 1 outside this workspace", READ_BY]);
+    let lenses = editor.expect_lenses(&[&format!("read by live/mail; {READ_BY}"), READ_BY]);
     // With several consumers, the lens lists them instead of opening a link.
     assert_eq!(lenses[0]["command"], "gantrycd.showReferences");
 }
