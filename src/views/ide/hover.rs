@@ -114,10 +114,9 @@ fn may_declare_identity(file: &ConfigFile, offset: u32) -> bool {
 /// Terragrunt units, resources, providers and gantrycd tags.
 fn find_hover(printer: &HoverPrinter, file: &Arc<ConfigFile>, offset: u32) -> Option<Hover> {
     let snapshot = printer.snapshot;
-    let link = printer.link;
     let path = &*file.path;
     if let Some(repository) = snapshot.github().of_file(path)
-        && let Some(hover) = super::github::hover(snapshot, repository, file, offset, link)
+        && let Some(hover) = super::github::hover(repository, file, offset)
     {
         return Some(hover);
     }

@@ -411,7 +411,7 @@ fn special_characters_in_names_are_escaped_in_hovers_and_other_editor_text() {
         "reads the state",  // A `terraform_remote_state` block.
         "malformed",        // An invalid realm tag.
         "ordinary comment", // An invalid ignore comment.
-        "Workflows",        // A GitHub variable or environment.
+        "On GitHub",        // A GitHub variable or environment.
     ] {
         assert!(hovers.iter().any(|hover| hover.contains(kind)), "{kind}");
     }

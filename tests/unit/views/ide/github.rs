@@ -57,11 +57,9 @@ fn with_cursor(cursor: &str) -> String {
 }
 
 #[test]
-fn variable_hover_shows_its_value_on_github_and_where_it_is_used() {
+fn variable_hover_shows_its_value_on_github() {
     let expected = "Variable `REALM` in environment `live`  \nDeclared: `new`  \n\
-        On GitHub: `old`, as of 3 hours ago\n\n\
-        Workflows: [deploy.yml:7](.github/workflows/deploy.yml:7), \
-        [deploy.yml:13](.github/workflows/deploy.yml:13)\n\nStacks: `web`";
+        On GitHub: `old`, as of 3 hours ago";
     // The hover is the same on the declared name, on its value `new` and in the workflow.
     for cursor in ["\"RE$0ALM", "n$0ew", "vars.Re$0alm"] {
         assert_eq!(
