@@ -147,8 +147,8 @@ pub fn find_resources(
         && snapshot.stack_id(wanted).is_none()
     {
         let names = snapshot.stacks.iter_lazy().map(|it| it.name.to_string());
-        return Err(match find_nearest(wanted, None, names) {
-            Some((name, _)) => QueryError::MisspelledStack(wanted.into(), name),
+        return Err(match find_nearest(wanted, names) {
+            Some(name) => QueryError::MisspelledStack(wanted.into(), name),
             None => QueryError::NoStack(wanted.into()),
         });
     }
@@ -214,7 +214,7 @@ impl<'a> ResourceQuery<'a> {
     }
 
     /// Returns the stacks to search.
-    fn stacks(&self) -> impl Iterator<Item = &'a Stack> + Clone {
+    fn stacks(&self) -> impl Iterator<Item = &'a Stack> {
         let wanted = self.stack;
         let stacks = self.snapshot.stacks.plan_all().map(|stack| &**stack);
         stacks.filter(move |stack| wanted.is_none_or(|name| *stack.name == *name))
