@@ -91,10 +91,7 @@ fn to_call(
     path: &Path,
     related: &RelatedStack,
 ) -> Option<(lsp::CallHierarchyItem, Vec<lsp::Range>)> {
-    let mut item = to_hierarchy_item(session, snapshot, related.stack, &related.target)?;
-    if related.is_declared {
-        item.detail.get_or_insert_default().push_str(" (declared)");
-    }
+    let item = to_hierarchy_item(session, snapshot, related.stack, &related.target)?;
     let Some(source) = snapshot.source(path) else {
         return Some((item, vec![lsp::Range::default()]));
     };

@@ -26,8 +26,6 @@ pub struct RelatedStack {
     /// The call sites: the sorted header spans of the data sources, within the file shown for the
     /// downstream stack.
     pub data_sources: Vec<Span>,
-    /// Whether any of the dependencies is declared by a Terragrunt block.
-    pub is_declared: bool,
 }
 
 /// Returns the stacks that use the block whose header is at `offset`, along with the block's
@@ -70,14 +68,12 @@ pub fn reader_stacks(snapshot: &Snapshot, stack: StackId) -> Vec<RelatedStack> {
     let related = readers
         .into_iter()
         .filter_map(|((stack, _), dependencies)| {
-            let is_declared = dependencies.iter().any(|it| it.is_declared());
             let targets = reader_targets(snapshot, dependencies);
             let target = targets.first()?.clone();
             Some(RelatedStack {
                 stack,
                 target,
                 data_sources: targets.iter().map(|it| it.location.span).collect(),
-                is_declared,
             })
         });
     related.collect()
@@ -102,7 +98,6 @@ pub fn owner_stacks(
     let related = owners.into_iter().filter_map(|(stack, readers)| {
         let owned = readers.iter().map(|it| it.owner);
         let target = targets(snapshot, owned).into_iter().next()?;
-        let is_declared = readers.iter().any(|it| it.is_declared());
         let in_file = reader_targets(snapshot, readers)
             .into_iter()
             .filter(|target| *target.location.path == *path);
@@ -114,7 +109,6 @@ pub fn owner_stacks(
             stack,
             target,
             data_sources: spans,
-            is_declared,
         })
     });
     related.collect()
