@@ -1,8 +1,5 @@
-//! Completion in the GitHub settings file and in workflows: setting keys, and the names of GitHub
-//! Actions environments and variables.
-//!
-//! Names come from the settings file and from the cached copy of what exists on GitHub. In the
-//! settings file, names that workflows already use are offered too.
+//! Completes the keys of the GitHub settings file, and the names of environments and variables in
+//! workflows. Names come from the settings file and from the cached copy of what exists on GitHub.
 
 use std::collections::BTreeSet;
 
@@ -39,7 +36,7 @@ pub(in crate::ide) fn complete(
         complete_variable(repository, file, offset)
             .or_else(|| complete_environment(repository, file, offset))
     } else {
-        complete_setting(repository, file, offset)
+        find_cursor(file, offset).map(|(cursor, position)| cursor.complete(position))
     };
     completions.unwrap_or_default()
 }
@@ -86,38 +83,13 @@ fn complete_environment(
         return None;
     };
     let declared = repository.environments().map(|(name, _)| name.to_owned());
-    let names = declared.chain(undeclared_environments(
-        repository,
-        cached_scopes(repository),
-    ));
-    Some(complete_texts(&cursor, names))
-}
-
-fn complete_setting(
-    repository: &GithubRepository,
-    file: &ConfigFile,
-    offset: u32,
-) -> Option<Vec<Completion>> {
-    let (cursor, position) = find_cursor(file, offset)?;
-    if !matches!(position, SettingsPosition::Value(key) if key.name == "name") {
-        return Some(cursor.complete(position));
-    }
-    let jobs = repository
-        .workflows
-        .values()
-        .flat_map(|workflow| &workflow.jobs);
-    let names = if cursor.path.keys.contains(&"variables") {
-        let mut names = variable_names(repository, |_| true);
-        names.remove(&stored_variable_name(cursor.text()));
-        let used = jobs.flat_map(|job| &job.variables);
-        names.extend(used.map(|name| stored_variable_name(&name.text)));
-        names
-    } else {
-        let used = jobs.flat_map(|job| &job.environments);
-        let used = used.filter_map(JobEnvironment::scope);
-        undeclared_environments(repository, used.chain(cached_scopes(repository)))
-    };
-    Some(complete_texts(&cursor, names.into_iter()))
+    let undeclared: BTreeSet<_> = cached_scopes(repository)
+        .filter_map(|scope| scope.environment().map(str::to_owned))
+        .filter(|name| repository.find_environment(name).is_none())
+        .collect();
+    let names = declared.chain(undeclared);
+    let completions = names.map(|name| cursor.complete_text(&name, CompletionKind::Value, ""));
+    Some(completions.collect())
 }
 
 /// Returns the names of the declared and cached variables in the scopes that `is_included` accepts.
@@ -142,19 +114,4 @@ fn variable_names(
 
 fn cached_scopes(repository: &GithubRepository) -> impl Iterator<Item = SettingScope> {
     repository.cache.iter().flat_map(|cache| cache.scopes())
-}
-
-fn undeclared_environments(
-    repository: &GithubRepository,
-    scopes: impl Iterator<Item = SettingScope>,
-) -> BTreeSet<String> {
-    let names = scopes.filter_map(|scope| scope.environment().map(str::to_owned));
-    names
-        .filter(|name| repository.find_environment(name).is_none())
-        .collect()
-}
-
-fn complete_texts(cursor: &KeyCursor, texts: impl Iterator<Item = String>) -> Vec<Completion> {
-    let completions = texts.map(|text| cursor.complete_text(&text, CompletionKind::Value, ""));
-    completions.collect()
 }

@@ -135,10 +135,6 @@ fn variable_and_environment_names_are_completed() {
         ("inputs.vars.$0", ""),
         // `preview` exists only on GitHub.
         ("Li$0ve", "live,test é,preview"),
-        // In the settings file, the names of variables and environments are completed from
-        // elsewhere, such as GitHub or the workflow.
-        ("\"DE$0BUG", "MANUAL,NEW,REALM,REGION"),
-        ("\"te$0st", "preview"),
     ] {
         let names = completions(&with_cursor(cursor))
             .into_iter()
