@@ -1,13 +1,11 @@
 //! Assigns connected stacks to columns (*ranks*) for the picture of the stack graph, so that each
 //! consumer is to the right of the upstream stacks it depends on.
 //!
-//! A cycle makes that impossible, so we first reverse enough edges to break all cycles. Edges that
-//! are only *uses*, such as a hard-coded ID, are added afterward and reversed if they contradict
-//! the order established by the other edges.
+//! A cycle makes that impossible, so we first reverse enough edges to break all cycles.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use petgraph::algo::{greedy_feedback_arc_set, has_path_connecting, toposort};
+use petgraph::algo::{greedy_feedback_arc_set, toposort};
 use petgraph::graphmap::DiGraphMap;
 use petgraph::stable_graph::StableDiGraph;
 use petgraph::unionfind::UnionFind;
@@ -35,14 +33,7 @@ pub struct Arc {
 
 impl Ranks {
     pub(super) fn new(graph: &Graph, stacks: &[usize]) -> Self {
-        let is_use = |arrow: &Arrow| {
-            arrow
-                .2
-                .is_some_and(|at| graph.dependencies[at].reads.is_empty())
-        };
-        let (uses, others) = arrows(graph, stacks).into_iter().partition(is_use);
-        let (mut arrows, mut dag) = remove_cycles(others);
-        arrows.extend(add_arrows_without_cycles(uses, &mut dag));
+        let (arrows, dag) = remove_cycles(arrows(graph, stacks));
         let mut rank = assign_ranks(&dag, stacks);
         // Renumber the ranks to remove empty columns.
         let used: BTreeSet<usize> = rank.values().copied().collect();
@@ -112,22 +103,6 @@ fn remove_cycles(mut arrows: Vec<Arrow>) -> (Vec<Arrow>, DiGraphMap<usize, ()>) 
     }
     let dag = arrows.iter().map(|(from, to, _)| (*from, *to)).collect();
     (arrows, dag)
-}
-
-/// Adds edges to an acyclic graph, reversing any that would create a cycle. Returns the edges as
-/// they were added.
-fn add_arrows_without_cycles(
-    mut arrows: Vec<Arrow>,
-    dag: &mut DiGraphMap<usize, ()>,
-) -> Vec<Arrow> {
-    for (from, to, _) in &mut arrows {
-        let [start, end] = [*from, *to].map(|stack| dag.add_node(stack));
-        if has_path_connecting(&*dag, end, start, None) {
-            std::mem::swap(from, to);
-        }
-        dag.add_edge(*from, *to, ());
-    }
-    arrows
 }
 
 /// Assigns each stack a column to the right of all its upstream stacks. To shorten lines, a stack
