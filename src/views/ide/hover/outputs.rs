@@ -6,17 +6,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_base::text::{MAX_NAMES, join_names, shorten};
-use gantrycd_claims::RowRef;
+use gantrycd_base::text::{join_names, shorten};
 use gantrycd_identity::output_address;
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
-use gantrycd_inputs::project::{RowId, StackId, StateAddress};
+use gantrycd_inputs::project::{StackId, StateAddress};
 use gantrycd_language::syntax::{Body, SyntaxPath};
 
 use crate::ide::output_readers::find_reads;
 use crate::ide::remote_output::reads_at;
 use crate::report::markdown::{code, prose};
-use crate::report::{Markup, ResourceReport};
 
 use super::names::join_paragraphs;
 use super::{Hover, HoverPrinter, stack_phrase};
@@ -123,8 +121,8 @@ impl HoverPrinter<'_> {
         (!owners.is_empty()).then(|| join_names(paragraphs, "\n\n"))
     }
 
-    /// Describes an output of stack `owner`: its name, its description and the resources it refers
-    /// to. `suffix` is inserted after the name.
+    /// Describes an output of stack `owner`: its name and its description. `suffix` is inserted
+    /// after the name.
     fn describe_output(&self, owner: StackId, name: &str, suffix: &str) -> String {
         let stack = self.snapshot.stacks.lazy(owner);
         let block = stack.module().and_then(|module| module.outputs.get(name));
@@ -135,28 +133,6 @@ impl HoverPrinter<'_> {
         {
             let line = description.split_whitespace().collect::<Vec<_>>().join(" ");
             text += &format!(": {}", prose(&shorten(&line, MAX_DESCRIPTION)));
-        }
-        let rows = stack
-            .state
-            .iter()
-            .flat_map(|it| it.file.output_shapes.named_rows(name));
-        for row in rows
-            .filter(|row| *row < stack.record_count())
-            .take(MAX_NAMES)
-        {
-            let row = RowRef {
-                stack: owner,
-                row: RowId::new(row),
-            };
-            let address = self.markdown_link(
-                code(self.snapshot.address(row)),
-                self.snapshot.location(row),
-            );
-            let identity = ResourceReport::new(self.snapshot, row).recorded;
-            text += &format!(
-                "  \nRefers to {address}: {}",
-                identity.describe(Markup::Markdown)
-            );
         }
         text
     }
