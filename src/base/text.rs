@@ -409,6 +409,19 @@ pub fn shorten(text: &str, length: usize) -> String {
     }
 }
 
+/// Shortens `text` to at most `length` characters by replacing its middle with `…`, for names that
+/// can differ at either end.
+pub fn elide_middle(text: &str, length: usize) -> String {
+    let count = text.chars().count();
+    if count <= length {
+        return text.to_owned();
+    }
+    let kept = length.saturating_sub(1) / 2;
+    let start = text.chars().take(kept);
+    let end = text.chars().skip(count - kept);
+    start.chain(['…']).chain(end).collect()
+}
+
 /// Converts the first character to uppercase if it is an ASCII letter.
 pub fn capitalize(phrase: &str) -> String {
     let mut letters = phrase.chars();

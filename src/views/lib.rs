@@ -19,7 +19,6 @@ pub mod setup;
 pub mod internals {
     pub use crate::ide::action::merge_fixes;
     pub use crate::ide::definition::identity_has_name;
-    pub use crate::ide::hints::{MAX_CHARACTERS, elide_middle};
     pub use crate::ide::links::link_at;
     pub use crate::ide::symbols::search::{SearchHit, search};
     pub use crate::report::query::{address_matches, parse_file_line};

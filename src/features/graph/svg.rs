@@ -8,7 +8,7 @@
 
 use std::fmt::Write;
 
-use gantrycd_base::text::{count_noun, escape_control_characters};
+use gantrycd_base::text::{count_noun, elide_middle, escape_control_characters};
 use gantrycd_checks::Finding;
 use gantrycd_plan::GapReason;
 use gantrycd_views::report::summarize_harms;
@@ -109,7 +109,7 @@ pub(super) fn drawing(graph: &Graph, layout: &Layout, has_links: bool) -> String
         draw_heading(&mut out, "title", *corner, title);
     }
     for (corner, label) in &layout.labels {
-        let label = shorten(label, (layout.box_width / LETTER_WIDTH) as usize);
+        let label = elide_middle(label, (layout.box_width / LETTER_WIDTH) as usize);
         draw_heading(&mut out, "title group", *corner, &label);
     }
     out.push_str("<g id=\"stacks\" fill=\"#f6f8fa\" stroke=\"#8c959f\">\n");
@@ -217,7 +217,7 @@ fn draw_stack(out: &mut String, graph: &Graph, at: usize, layout: &Layout) {
     );
     let mut draw_text = |class: &str, y: f64, text: &str, letter_width: f64| {
         let max_letters = ((width - 12.0) / letter_width) as usize;
-        let text = escape(&shorten(text, max_letters));
+        let text = escape(&elide_middle(text, max_letters));
         let middle = width / 2.0;
         _ = write!(
             out,
@@ -243,19 +243,6 @@ fn draw_stack(out: &mut String, graph: &Graph, at: usize, layout: &Layout) {
         );
     }
     out.push_str("</g>\n");
-}
-
-/// Shortens `text` to `max_letters` by eliding the middle, because stack names can differ at either
-/// end.
-fn shorten(text: &str, max_letters: usize) -> String {
-    let letters = text.chars().count();
-    if letters <= max_letters {
-        return text.to_owned();
-    }
-    let kept = max_letters.saturating_sub(1) / 2;
-    let start = text.chars().take(kept);
-    let end = text.chars().skip(letters - kept);
-    start.chain(['…']).chain(end).collect()
 }
 
 /// Converts a route to SVG path data. The curve leaves and enters each point horizontally.

@@ -7,7 +7,7 @@
 use std::path::Path;
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::{Span, capitalize, join_names};
+use gantrycd_base::text::{Span, capitalize, elide_middle, join_names};
 use gantrycd_claims::RowRef;
 use gantrycd_identity::Identity;
 
@@ -25,7 +25,7 @@ pub struct Hint {
 }
 
 /// IDs longer than this have their middle replaced with `…`.
-pub const MAX_CHARACTERS: usize = 48;
+const MAX_CHARACTERS: usize = 49;
 
 /// Returns the hints for blocks whose header ends within `span`, in source order. If the state has
 /// no identity for a resource, its hint shows the one predicted for the next apply.
@@ -85,23 +85,13 @@ fn shorten_identity(snapshot: &Snapshot, identity: &Identity) -> String {
     let id = snapshot.stacks.redaction().apply(identity.id.to_string());
     let fields: Vec<&str> = id.splitn(6, ':').collect();
     let id = match fields[..] {
-        ["arn", _, service, _, _, resource] => format!("{service}:…:{}", elide_middle(resource)),
-        _ => elide_middle(&id),
+        ["arn", _, service, _, _, resource] => {
+            format!("{service}:…:{}", elide_middle(resource, MAX_CHARACTERS))
+        }
+        _ => elide_middle(&id, MAX_CHARACTERS),
     };
     match &identity.realm {
         Some(realm) => format!("{id} in realm {realm}"),
         None => id,
     }
-}
-
-/// Replaces the middle of `text` with `…` if it is longer than [`MAX_CHARACTERS`].
-pub fn elide_middle(text: &str) -> String {
-    let count = text.chars().count();
-    if count <= MAX_CHARACTERS {
-        return text.to_owned();
-    }
-    let half = MAX_CHARACTERS / 2;
-    let start = text.chars().take(half);
-    let end = text.chars().skip(count - half);
-    start.chain(['…']).chain(end).collect()
 }

@@ -13,6 +13,7 @@ use gantrycd_plan::{Endpoint, EndpointProof, ResourceEndpoint};
 use serde_json::{Value, json};
 
 use super::Markup;
+use super::query::block_address;
 
 pub(crate) struct EndpointReport {
     source: &'static EndpointSource,
@@ -33,15 +34,7 @@ impl EndpointReport {
     pub(crate) fn for_block(snapshot: &Snapshot, stack: StackId, id: ResourceId) -> Option<Self> {
         let input = snapshot.stacks.plan(stack);
         let block = input.resource(id).base().block();
-        let (mode, resource_type, name) = block.resource()?;
-        let calls = input.tree.as_ref()?.call_path(id.module_node).into_iter();
-        let address = Address {
-            module: calls.map(|call| ((*call).into(), None)).collect(),
-            mode,
-            resource_type: resource_type.into(),
-            name: name.into(),
-            key: None,
-        };
+        let address = block_address(input, id.module_node, &block)?;
         Self::new(snapshot, stack, &address)
     }
 

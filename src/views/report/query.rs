@@ -394,25 +394,11 @@ impl<'a> ResourceQuery<'a> {
             if !in_module.is_empty() {
                 found.extend(in_module);
             } else if declares {
-                let address = self.block_address(at, block);
+                let address = block_address(self.snapshot.stacks.plan(at.stack), at.node, block);
                 found.extend(address.and_then(|it| self.declared_match(at.stack, &it)));
             }
         }
         found
-    }
-
-    /// Returns the address of a resource block in the module `at`, without instance keys.
-    fn block_address(&self, at: ModuleNodeRef, block: &BlockHeader) -> Option<Address> {
-        let tree = self.snapshot.stacks.plan(at.stack).tree.as_ref()?;
-        let calls = tree.call_path(at.node).into_iter();
-        let (mode, resource_type, name) = block.resource()?;
-        Some(Address {
-            module: calls.map(|name| ((*name).into(), None)).collect(),
-            mode,
-            resource_type: resource_type.into(),
-            name: name.into(),
-            key: None,
-        })
     }
 
     /// Finds the resource instances in a called module, including its nested modules.
@@ -487,4 +473,17 @@ pub fn parse_file_line(text: &str) -> Option<(&str, u32, Option<u32>)> {
 /// Returns the last component of a path, accepting both `/` and `\` as separators.
 fn file_name(path: &str) -> &str {
     path.rsplit(['/', '\\']).next().unwrap_or(path)
+}
+
+/// Returns the address of a resource block in the module at `node`, without instance keys.
+pub(super) fn block_address(stack: &Stack, node: NodeId, block: &BlockHeader) -> Option<Address> {
+    let calls = stack.tree.as_ref()?.call_path(node).into_iter();
+    let (mode, resource_type, name) = block.resource()?;
+    Some(Address {
+        module: calls.map(|name| ((*name).into(), None)).collect(),
+        mode,
+        resource_type: resource_type.into(),
+        name: name.into(),
+        key: None,
+    })
 }

@@ -9,7 +9,6 @@ use gantrycd_base::text::Span;
 use gantrycd_support::fixture::Fixture;
 use gantrycd_views::ide::Hint;
 use gantrycd_views::ide::hints;
-use gantrycd_views::internals::{MAX_CHARACTERS, elide_middle};
 use indoc::indoc;
 
 /// A stack with one block for each kind of hint. The first test explains them in order.
@@ -139,9 +138,7 @@ fn tooltip_lists_ten_identities_and_counts_the_rest() {
 
 #[test]
 fn long_ids_are_elided_in_the_middle() {
-    let long = "x".repeat(MAX_CHARACTERS);
-    assert_eq!(elide_middle(&long), long);
-    let longer = format!("a{}é", "x".repeat(MAX_CHARACTERS - 1));
-    let half = "x".repeat(MAX_CHARACTERS / 2 - 1);
-    assert_eq!(elide_middle(&longer), format!("a{half}…{half}é"));
+    use gantrycd_base::text::elide_middle;
+    assert_eq!(elide_middle("abcdé", 5), "abcdé");
+    assert_eq!(elide_middle("abcdeé", 5), "ab…eé");
 }
