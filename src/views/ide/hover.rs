@@ -1,9 +1,8 @@
 //! Builds the Markdown that an editor shows on hover.
 //!
 //! This file finds what is under the cursor. A resource shows [its identity](identity), to which
-//! the other submodules add their sections. Provider blocks, gantrycd tags and ignore comments
-//! explain their effect on identities, while variables and other names show their value in each
-//! stack.
+//! the other submodules add their sections. Provider blocks and ignore comments explain their
+//! effect on identities, while variables and other names show their value in each stack.
 
 mod configured_tags;
 mod declarations;
@@ -170,31 +169,27 @@ fn find_hover(printer: &HoverPrinter, file: &Arc<ConfigFile>, offset: u32) -> Op
     let mut providers = stacks
         .iter()
         .flat_map(|index| &snapshot.stacks.plan(*index).provider_configs);
-    if let Some(provider) = providers.find(is_at_cursor_block) {
-        let base = provider.block.block();
-        let body = provider.block.body();
-        let name = provider.scheme.defaults_name();
-        let arguments = body
-            .attributes
-            .iter()
-            .filter(|argument| *argument.name.text == *name);
-        let defaults = body
-            .blocks(name)
-            .map(|it| it.header)
-            .chain(arguments.map(|it| it.name.span));
-        let span = [base.header]
-            .into_iter()
-            .chain(defaults)
-            .chain(tag)
-            .find(|it| it.touches(offset))?;
-        if !snapshot.supports(provider.source.as_deref()) {
-            return None;
-        }
-        let markdown = printer.provider(provider, snapshot.nodes_of_file(file));
-        return Some(Hover { markdown, span });
+    let provider = providers.find(is_at_cursor_block)?;
+    let base = provider.block.block();
+    let body = provider.block.body();
+    let name = provider.scheme.defaults_name();
+    let arguments = body
+        .attributes
+        .iter()
+        .filter(|argument| *argument.name.text == *name);
+    let defaults = body
+        .blocks(name)
+        .map(|it| it.header)
+        .chain(arguments.map(|it| it.name.span));
+    let span = [base.header]
+        .into_iter()
+        .chain(defaults)
+        .chain(tag)
+        .find(|it| it.touches(offset))?;
+    if !snapshot.supports(provider.source.as_deref()) {
+        return None;
     }
-    let span = tag?;
-    let markdown = printer.shared_tag(&stacks, &is_at_cursor)?;
+    let markdown = printer.provider(provider, snapshot.nodes_of_file(file));
     Some(Hover { markdown, span })
 }
 

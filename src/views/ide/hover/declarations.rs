@@ -1,18 +1,15 @@
-//! The hovers that explain how a declaration affects identities: a gantrycd tag outside a resource,
-//! a provider block's default tags, or an ignore comment.
+//! The hovers that explain how a provider block's default tags or an ignore comment affect
+//! identities.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use gantrycd_analysis::ModuleNodeRef;
 use gantrycd_base::text::count_noun;
 use gantrycd_checks::calls_downloaded_module;
-use gantrycd_identity::{DefaultTagsSyntax, TagScheme, opts_out};
+use gantrycd_identity::{DefaultTagsSyntax, opts_out};
 use gantrycd_inputs::config::{BlockRef, ConfigFile};
-use gantrycd_inputs::project::StackId;
-use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::BlockId;
-use gantrycd_plan::{ProviderConfig, Tag};
+use gantrycd_plan::ProviderConfig;
 
 use super::{HoverPrinter, code, stack_list};
 
@@ -60,62 +57,10 @@ impl HoverPrinter<'_> {
         )
     }
 
-    /// Describes a gantrycd tag that is defined outside resource and provider blocks, such as in
-    /// `locals`, and counts the resources that use it.
-    pub(super) fn shared_tag(
-        &self,
-        stacks: &[StackId],
-        is_at_cursor: &dyn Fn(&Location) -> bool,
-    ) -> Option<String> {
-        let is_tag_at_cursor = |tag: &Tag| {
-            tag.key.as_ref().is_some_and(is_at_cursor) || tag.location().is_some_and(is_at_cursor)
-        };
-        let mut lines: Vec<String> = Vec::new();
-        let mut affected = BTreeSet::new();
-        for stack in stacks {
-            for config in &self.snapshot.stacks.plan(*stack).resource_configs {
-                for (section, placement) in [
-                    (&config.own_tags, TagPlacement::Resource),
-                    (
-                        &config.provider.default_tags,
-                        TagPlacement::ProviderDefaults,
-                    ),
-                ] {
-                    let realm = Some(&section.realm).filter(|it| is_tag_at_cursor(it));
-                    let identity = Some(&section.identity).filter(|it| is_tag_at_cursor(it));
-                    if realm.is_none() && identity.is_none() {
-                        continue;
-                    }
-                    affected.insert((stack, config.resource_id, config.row));
-                    let subject = "the resources that use it";
-                    let new = describe_tags(config.scheme, placement, identity, realm, subject);
-                    lines.extend(new);
-                }
-            }
-        }
-        lines.sort_unstable();
-        lines.dedup();
-        lines.push(format!(
-            "Used by {}",
-            count_noun(affected.len(), "resource")
-        ));
-        (!affected.is_empty()).then(|| lines.join("  \n"))
-    }
-
     pub(super) fn provider(&self, provider: &ProviderConfig, nodes: &[ModuleNodeRef]) -> String {
         let tags = &provider.default_tags;
         let scheme = provider.scheme;
-        let subject = format!(
-            "every resource that uses this provider and supports {}s",
-            scheme.noun
-        );
-        let mut lines = describe_tags(
-            scheme,
-            TagPlacement::ProviderDefaults,
-            Some(&tags.identity),
-            Some(&tags.realm),
-            &subject,
-        );
+        let mut lines = describe_default_tags(provider);
         if tags.realm.unknown_references().is_some() {
             lines.push(format!(
                 "The value of `{}` is unknown",
@@ -139,36 +84,26 @@ impl HoverPrinter<'_> {
     }
 }
 
-/// Whether tags are set on a resource itself or inherited from its provider.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum TagPlacement {
-    Resource,
-    ProviderDefaults,
-}
-
-/// Describes the effect of an identity tag and a realm tag. `subject` is a phrase for the resources
-/// they apply to.
-fn describe_tags(
-    scheme: &'static TagScheme,
-    placement: TagPlacement,
-    identity: Option<&Tag>,
-    realm: Option<&Tag>,
-    subject: &str,
-) -> Vec<String> {
+/// Describes the effect of the identity tag and the realm tag among a provider's default tags.
+fn describe_default_tags(provider: &ProviderConfig) -> Vec<String> {
+    let (tags, scheme) = (&provider.default_tags, provider.scheme);
+    let subject = format!(
+        "every resource that uses this provider and supports {}s",
+        scheme.noun
+    );
     let mut lines = Vec::new();
-    match identity.and_then(Tag::text) {
+    match tags.identity.text() {
         Some(value) if opts_out(value) => {
             lines.push(format!("Turns off the identity of {subject}"))
         }
-        Some(value) if placement == TagPlacement::ProviderDefaults => lines.push(format!(
+        Some(value) => lines.push(format!(
             "The ID {} isn't allowed here, because `{}` would give every resource the same ID",
             code(value),
             scheme.defaults_name()
         )),
-        Some(value) => lines.push(format!("Sets the ID {} for {subject}", code(value))),
         None => {}
     }
-    if let Some(value) = realm.and_then(Tag::text) {
+    if let Some(value) = tags.realm.text() {
         lines.push(match scheme.parse_realm(value) {
             Ok(_) => format!("Sets realm {} for {subject}", code(value)),
             Err(_) => format!(

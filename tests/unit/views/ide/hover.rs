@@ -324,17 +324,14 @@ fn hover_on_a_resource_with_count_shows_removal_and_duplicates_per_instance() {
 fn hover_on_an_id_tag_says_that_it_is_not_allowed_in_default_tags() {
     let text = indoc! {r#"
         #- main.tf
-        locals {
-          tags = { "gantrycd$0:resource-identity" = "mine" }
-        }
         provider "aws" {
-          default_tags { tags = DEFAULTS }
+          default_tags { tags = { "gantrycd$0:resource-identity" = "mine" } }
         }
-        resource "aws_sqs_queue" "q" { tags = OWN }
+        resource "aws_sqs_queue" "q" {}
     "#};
-    let describe =
-        |defaults, own| hover(&text.replace("DEFAULTS", defaults).replace("OWN", own)).unwrap();
-    // The same local is used first as the queue's own tags, and then as the default tags.
-    assert!(describe("{}", "local.tags").starts_with("Sets the ID `mine`"));
-    assert!(describe("local.tags", "{}").starts_with("The ID `mine` isn't allowed here"));
+    let shown = hover(text).unwrap();
+    assert!(
+        shown.starts_with("The ID `mine` isn't allowed here"),
+        "{shown}"
+    );
 }

@@ -551,21 +551,3 @@ fn hover_on_a_check_code_describes_the_check() {
     let text = hover("#- gantrycd.hcl\nchecks {\n  syn$0tax = null\n}\n").unwrap();
     assert!(text.starts_with("A file has a syntax error."), "{text}");
 }
-
-#[test]
-fn hover_on_a_variable_in_gantrycd_hcl_shows_the_realm_that_it_sets() {
-    let text = indoc! {r#"
-        #- main.tf
-        variable "r" {}
-        provider "aws" {
-          default_tags {
-            tags = { "gantrycd:resource-identity-realm" = var.r }
-          }
-        }
-        resource "aws_sqs_queue" "q" {}
-        #- gantrycd.hcl
-        variables = { r = "a$0b" }
-    "#};
-    let shown = hover(text).unwrap();
-    assert!(shown.starts_with("Sets realm `ab` for"), "{shown}");
-}
