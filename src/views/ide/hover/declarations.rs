@@ -4,7 +4,6 @@
 use std::sync::Arc;
 
 use gantrycd_analysis::ModuleNodeRef;
-use gantrycd_base::text::count_noun;
 use gantrycd_checks::calls_downloaded_module;
 use gantrycd_identity::{DefaultTagsSyntax, opts_out};
 use gantrycd_inputs::config::{BlockRef, ConfigFile};
@@ -35,24 +34,15 @@ impl HoverPrinter<'_> {
             return COMMENT_AT_CALL.to_owned();
         }
         let block = block.and_then(|it| file.find_block(it));
-        let resource = block.and_then(|block| Some((block.resource()?, block)));
-        let Some(((_, resource_type, name), block)) = resource else {
+        let Some((_, resource_type, name)) = block.and_then(|it| it.resource()) else {
             return ORDINARY_COMMENT.to_owned();
         };
         if !ignore {
             return "`ignore=false` has no effect.".to_owned();
         }
-        let rows = self.snapshot.rows_of(file, block.id).len();
-        let instances = match rows {
-            0 => "It has no instances in any known state.".to_owned(),
-            n => format!(
-                "This applies to {} in the state.",
-                count_noun(n, "instance")
-            ),
-        };
         format!(
             "This comment opts {} out of having an identity, so gantrycd ignores it when looking \
-             for duplicates and dependencies. {instances}",
+             for duplicates and dependencies.",
             code(format!("{resource_type}.{name}"))
         )
     }

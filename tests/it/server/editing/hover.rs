@@ -120,8 +120,7 @@ fn hover_on_an_ignore_comment_shows_what_it_does() {
     assert_eq!(
         text,
         "This comment opts `aws_cloudwatch_log_group.audit` out of having an identity, so \
-         gantrycd ignores it when looking for duplicates and dependencies. This applies to 1 \
-         instance in the state."
+         gantrycd ignores it when looking for duplicates and dependencies."
     );
     assert_eq!(
         range,

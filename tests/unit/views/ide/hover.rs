@@ -134,7 +134,7 @@ fn hover_explains_realm_tags_ignore_comments_and_default_tags() {
     assert_eq!(
         hover_at("gantrycd:resource-identity: ignore=true"),
         "This comment opts `aws_sqs_queue.new` out of having an identity, so gantrycd ignores it \
-         when looking for duplicates and dependencies. It has no instances in any known state."
+         when looking for duplicates and dependencies."
     );
     // The provider's header, its `default_tags` block and the tag's value share one hover.
     let realm = "Sets realm `live` for every resource that uses this provider and supports tags  \n\
