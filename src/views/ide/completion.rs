@@ -13,6 +13,7 @@ use std::path::Path;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
+use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::{WORKSPACE_FILE, is_editable};
 use gantrycd_language::syntax::CursorContext;
 
@@ -106,6 +107,20 @@ pub(super) fn name_at(text: &str, offset: u32) -> Option<Span> {
     let (before, after) = text.split_at_checked(offset as usize)?;
     let end = text.len() - after.trim_start_matches(is_letter).len();
     Some(Span::new(before.trim_end_matches(is_letter).len(), end))
+}
+
+/// If the comment at the cursor consists of a prefix of `directive`, returns the prefix's span.
+fn find_typed_directive(file: &ConfigFile, offset: u32, directive: &str) -> Option<Span> {
+    let source = file.source();
+    let line = source.slice(source.line_start(offset)..offset);
+    let typed = line.rsplit_once(['#', '/'])?.1.trim_start();
+    if typed.is_empty() || !directive.starts_with(typed) {
+        return None;
+    }
+    let comments = file.syntax()?.comments();
+    let comment = comments.iter().find(|it| it.span.touches(offset))?;
+    let is_last = source.slice(offset..comment.span.end).trim().is_empty();
+    is_last.then(|| Span::new(offset as usize - typed.len(), offset as usize))
 }
 
 /// Returns the delimiters that would close the brackets open at the cursor, innermost first.

@@ -5,7 +5,7 @@ use gantrycd_base::text::Span;
 use gantrycd_checks as checks;
 use gantrycd_inputs::config::{ALLOW, ConfigFile};
 
-use super::{Completion, CompletionKind};
+use super::{Completion, CompletionKind, find_typed_directive};
 
 pub(super) fn complete(file: &ConfigFile, offset: u32) -> Vec<Completion> {
     complete_code(file, offset).unwrap_or_else(|| {
@@ -41,22 +41,13 @@ fn complete_code(file: &ConfigFile, offset: u32) -> Option<Vec<Completion>> {
 
 /// Offers the `gantrycd-ls: allow` keyword if the comment so far consists of a prefix of it.
 fn complete_keyword(file: &ConfigFile, offset: u32) -> Option<Completion> {
-    let source = file.source();
-    let line = source.slice(source.line_start(offset)..offset);
-    let typed = line.rsplit_once(['#', '/'])?.1.trim_start();
-    if typed.is_empty() || !ALLOW.starts_with(typed) {
-        return None;
-    }
-    let comment = file
-        .syntax()?
-        .comments()
-        .into_iter()
-        .find(|comment| comment.span.touches(offset))?;
-    let span = Span::new(offset as usize - typed.len(), offset as usize);
+    let span = find_typed_directive(file, offset, ALLOW)?;
     let documentation =
         "Suppresses findings with the given codes on this line, or in the block below.";
-    let rest = source.slice(offset..comment.span.end);
-    rest.trim()
-        .is_empty()
-        .then(|| Completion::new(ALLOW, CompletionKind::Comment, documentation, span))
+    Some(Completion::new(
+        ALLOW,
+        CompletionKind::Comment,
+        documentation,
+        span,
+    ))
 }

@@ -12,7 +12,7 @@ use gantrycd_identity::comment::IGNORE_TRUE;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_language::syntax::{CursorContext, WordKind};
 
-use super::{Completion, CompletionKind};
+use super::{Completion, CompletionKind, find_typed_directive};
 
 /// Offers the ignore comment at byte `offset`, if it would take effect there. Returns `None` for
 /// JSON files.
@@ -23,7 +23,10 @@ pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> O
             span_on_own_line(file.source(), &cursor, offset)?,
             format!("# {IGNORE_TRUE}"),
         ),
-        None => (span_in_comment(file, offset)?, IGNORE_TRUE.to_owned()),
+        None => (
+            find_typed_directive(file, offset, IGNORE_TRUE)?,
+            IGNORE_TRUE.to_owned(),
+        ),
     };
     let about = "Opts this resource out of having an identity, so gantrycd ignores its instances \
                  when looking for duplicates and dependencies. Works even if the resource \
@@ -51,30 +54,6 @@ fn span_on_own_line(source: &Source, cursor: &CursorContext, offset: u32) -> Opt
     let is_alone = source.slice(line).trim().is_empty() && rest.trim().is_empty();
     (is_item && is_alone && cursor.word.kind == WordKind::Name && IGNORE_TRUE.starts_with(typed))
         .then_some(span)
-}
-
-/// Returns the span to replace when the cursor is inside a comment: from the start of the partly
-/// typed directive to the next whitespace.
-fn span_in_comment(file: &ConfigFile, offset: u32) -> Option<Span> {
-    let source = file.source();
-    let comments = file.syntax()?.comments();
-    let spans = comments.iter().map(|it| it.span);
-    let comment = spans.rev().find(|it| it.touches(offset))?;
-    let text = source.slice(comment);
-    let mark = if text.starts_with('#') { 1 } else { 2 };
-    let start = comment.start.max(source.line_start(offset));
-    let mark = if start == comment.start { mark } else { 0 };
-    let start = start + mark;
-    let typed = source.text().get(start as usize..offset as usize)?;
-    let starts = typed.char_indices().map(|(at, _)| at);
-    let is_prefix_start = |at: &usize| {
-        let before = typed[..*at].chars().next_back();
-        before.is_none_or(char::is_whitespace) && IGNORE_TRUE.starts_with(&typed[*at..])
-    };
-    let begin = starts.into_iter().find(is_prefix_start)?;
-    let rest = source.slice(offset..comment.end);
-    let length = rest.find(char::is_whitespace).unwrap_or(rest.len());
-    Some(Span::new(start as usize + begin, offset as usize + length))
 }
 
 /// Whether replacing `span` with `new_text` would opt out a block whose provider has identity rules

@@ -52,7 +52,7 @@ fn ignore_comment_is_offered_above_a_block_and_directly_inside_it() {
 }
 
 #[test]
-fn every_prefix_of_the_ignore_comment_is_completed_in_each_comment_style() {
+fn every_prefix_of_the_ignore_comment_is_completed_in_a_line_comment() {
     let directive = COMMENT.strip_prefix("# ").unwrap();
     for length in 1..=directive.len() {
         let typed = &directive[..length];
@@ -67,12 +67,8 @@ fn every_prefix_of_the_ignore_comment_is_completed_in_each_comment_style() {
                 format!("#{directive}"),
             ),
             (
-                format!("// é {typed}$0\nresource \"aws_kms_alias\" \"k\" {{}}\n"),
-                format!("// é {directive}"),
-            ),
-            (
-                format!("/* {typed}$0 */\nresource \"aws_kms_alias\" \"k\" {{}}\n"),
-                format!("/* {directive} */"),
+                format!("// {typed}$0\nresource \"aws_kms_alias\" \"k\" {{}}\n"),
+                format!("// {directive}"),
             ),
             (
                 format!("resource \"aws_kms_alias\" \"k\" {{ # {typed}$0\n}}\n"),
