@@ -34,11 +34,7 @@ pub struct Arc {
 impl Ranks {
     pub(super) fn new(graph: &Graph, stacks: &[usize]) -> Self {
         let (arrows, dag) = remove_cycles(arrows(graph, stacks));
-        let mut rank = assign_ranks(&dag, stacks);
-        // Renumber the ranks to remove empty columns.
-        let used: BTreeSet<usize> = rank.values().copied().collect();
-        let numbers: BTreeMap<usize, usize> = used.into_iter().zip(0..).collect();
-        rank.values_mut().for_each(|rank| *rank = numbers[rank]);
+        let rank = assign_ranks(&dag, stacks);
         let mut columns: Vec<Vec<usize>> = Vec::new();
         for stack in stacks {
             let at = rank[stack];
@@ -105,8 +101,7 @@ fn remove_cycles(mut arrows: Vec<Arrow>) -> (Vec<Arrow>, DiGraphMap<usize, ()>) 
     (arrows, dag)
 }
 
-/// Assigns each stack a column to the right of all its upstream stacks. To shorten lines, a stack
-/// with more consumers than upstream stacks is then moved next to its leftmost consumer.
+/// Assigns each stack a column to the right of all its upstream stacks.
 fn assign_ranks(dag: &DiGraphMap<usize, ()>, stacks: &[usize]) -> BTreeMap<usize, usize> {
     let order = toposort(dag, None).unwrap_or_default();
     let mut rank: BTreeMap<usize, usize> = stacks.iter().map(|stack| (*stack, 0)).collect();
@@ -114,16 +109,6 @@ fn assign_ranks(dag: &DiGraphMap<usize, ()>, stacks: &[usize]) -> BTreeMap<usize
         let owners = dag.neighbors_directed(*stack, petgraph::Incoming);
         let leftmost = owners.map(|owner| rank[&owner] + 1).max();
         rank.insert(*stack, leftmost.unwrap_or_default());
-    }
-    for stack in order.iter().rev() {
-        let owners = dag.neighbors_directed(*stack, petgraph::Incoming).count();
-        let readers = dag.neighbors_directed(*stack, petgraph::Outgoing);
-        let readers: Vec<_> = readers.map(|reader| rank[&reader]).collect();
-        if let Some(first) = readers.iter().min()
-            && readers.len() > owners
-        {
-            rank.insert(*stack, first - 1);
-        }
     }
     rank
 }

@@ -170,20 +170,6 @@ fn long_edge_is_routed_around_the_stacks_in_between() {
 }
 
 #[test]
-fn upstream_stack_is_placed_in_the_column_next_to_its_consumer() {
-    let text = [
-        stack("a", "", &[]),
-        stack("b", "", &["a"]),
-        stack("c", "", &["b", "late"]),
-        stack("late", "", &[]),
-    ]
-    .concat();
-    let layout = lay_out_and_check(&text);
-    // `late` is in the same column as `b`, rather than in the first one with `a`.
-    assert_eq!(layout.stacks[3].x, layout.stacks[1].x);
-}
-
-#[test]
 fn many_consumers_of_one_stack_wrap_into_sorted_columns() {
     let mut text = stack("hub", "", &[]);
     for at in 0..120 {
