@@ -64,7 +64,7 @@ pub fn review_for_editor(
 }
 
 /// Returns the problems that a plain check of the workspace finds, and the review against the base.
-fn run(
+pub fn run(
     mut workspace: Workspace,
     mut analyzer: Analyzer,
     older: &OlderFiles,

@@ -7,16 +7,18 @@
 //! In a fixture, `#- path` starts a file. Each line of a state is a resource address and its ARN.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
 
 use gantrycd_analysis::Interrupt;
 use gantrycd_analysis::{Analyzer, Draft};
+use gantrycd_base::files::FileVersion;
 use gantrycd_base::text::Source;
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_support::fixture::Fixture;
+use gantrycd_support::review::{self, OlderFiles};
 use gantrycd_views::ide;
 use indoc::{formatdoc, indoc};
 
@@ -192,4 +194,38 @@ fn dependency_points_to_the_new_address_after_the_upstream_resource_is_renamed()
     );
     assert!(!diff.stacks.is_empty());
     assert_eq!(owners(&snapshot), ["aws_sqs_queue.b", "aws_sqs_queue.z"]);
+}
+
+/// The language server keeps one analyzer for days, and its reviews share the plans they store.
+#[test]
+fn old_versions_of_a_file_are_freed_after_edits_and_reviews() {
+    let fixture = Fixture::new(STACKS);
+    let mut workspace = fixture.workspace();
+    let mut analyzer = Analyzer::default();
+    analyzer.update(&mut workspace);
+    let path = fixture.path("m/main.tf");
+    let queue = |name| format!("resource \"aws_sqs_queue\" \"q\" {{ name = \"{name}\" }}\n");
+    let (mut bases, mut edits, mut retained) = (Vec::new(), Vec::new(), Vec::new());
+    for round in 0..12 {
+        // Each round has its own base revision, as it would after switching branches.
+        let base: Arc<[u8]> = queue(format!("base-{round}")).as_bytes().into();
+        bases.push(Arc::downgrade(&base));
+        let older = OlderFiles::from([(path.clone(), FileVersion::Content(base))]);
+        let overlay = workspace.build_overlay(older.clone());
+        analyzer.set_base(&mut workspace, Some(&overlay));
+
+        let edit = queue(format!("edit-{round}"));
+        workspace.open_document(&path, Source::new(edit.as_str()));
+        let (snapshot, _) = analyzer.update(&mut workspace);
+        edits.push(Arc::downgrade(snapshot.file(&path).unwrap()));
+
+        let newer = OlderFiles::new();
+        review::run(workspace.clone(), analyzer.fork(), &older, &newer);
+        retained.push((count_alive(&bases), count_alive(&edits)));
+    }
+    assert_eq!(retained[5], retained[11], "{retained:?}");
+}
+
+fn count_alive<T: ?Sized>(values: &[Weak<T>]) -> usize {
+    values.iter().filter(|it| it.strong_count() > 0).count()
 }
