@@ -5,9 +5,14 @@
 //! can therefore contain a command. Escaping a single character is enough to neutralize it.
 
 use std::fmt::Write as _;
+use std::sync::LazyLock;
 
 use gantrycd_base::text::is_control_character;
-use memchr::{memchr, memmem, memrchr};
+use regex::{Captures, Regex};
+
+/// Matches a line that might need escaping, so that most lines can be copied without a closer look.
+static SUSPECT_LINE: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(?m)^(?: *::|.*(?:##|[^\n -~])).*").unwrap());
 
 /// The format of the output, which determines how a character is escaped.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -26,44 +31,12 @@ pub enum OutputSyntax {
 /// Escapes pipeline commands and control characters, except for newlines, tabs and the ANSI escape
 /// character.
 pub fn escape_output(output: &str, syntax: OutputSyntax) -> String {
-    let bytes = output.as_bytes();
-    let mut escaped = String::with_capacity(output.len());
-    let mut copied = 0;
-    for position in find_suspects(output) {
-        if position >= copied {
-            let start = memrchr(b'\n', &bytes[..position]).map_or(0, |at| at + 1);
-            let end = memchr(b'\n', &bytes[position..]).map_or(bytes.len(), |at| position + at);
-            escaped.push_str(&output[copied..start]);
-            escape_line(&output[start..end], syntax, &mut escaped);
-            copied = end;
-        }
-    }
-    escaped + &output[copied..]
+    let escaped = SUSPECT_LINE.replace_all(output, |line: &Captures| escape_line(&line[0], syntax));
+    escaped.into_owned()
 }
 
-/// Returns the sorted byte offsets that might need escaping, so that most lines can be copied
-/// without a closer look.
-fn find_suspects(text: &str) -> Vec<usize> {
-    const RUN: usize = 64;
-    let bytes = text.as_bytes();
-    let starts_line = |at: &usize| {
-        let before = text[..*at].trim_end_matches(' ');
-        before.is_empty() || before.ends_with('\n')
-    };
-    let colons = memmem::find_iter(bytes, "::").filter(starts_line);
-    let mut suspects: Vec<_> = colons.chain(memmem::find_iter(bytes, "##")).collect();
-    let is_plain = |byte: u8| matches!(byte, b'\n' | b' '..=b'~');
-    for (run, start) in bytes.chunks(RUN).zip((0..).step_by(RUN)) {
-        // Unlike `all`, `fold` has no early exit, which lets the compiler vectorize the check.
-        if !run.iter().fold(true, |all, byte| all & is_plain(*byte)) {
-            suspects.extend((start..start + run.len()).filter(|at| !is_plain(bytes[*at])));
-        }
-    }
-    suspects.sort_unstable();
-    suspects
-}
-
-fn escape_line(line: &str, syntax: OutputSyntax, escaped: &mut String) {
+fn escape_line(line: &str, syntax: OutputSyntax) -> String {
+    let mut escaped = String::with_capacity(line.len());
     let mut is_line_start = true;
     for (at, letter) in line.char_indices() {
         let needs_escape = match letter {
@@ -86,4 +59,5 @@ fn escape_line(line: &str, syntax: OutputSyntax, escaped: &mut String) {
             }
         }
     }
+    escaped
 }
