@@ -85,22 +85,10 @@ impl CoverageReport {
         let mut report = Self::from_coverage(advisor, &coverage);
         // Even if every known stack has state, others may be undiscovered because their backend
         // options aren't in the settings.
-        let proposal = advisor.proposal.as_ref();
-        if let Some(proposal) = proposal
-            && report.gap(GapReason::NoState).is_none()
-        {
-            report.gaps.push(GapReport {
-                reason: GapReason::NoState,
-                resources: 0,
-                stacks: 0,
-                stack_names: Vec::new(),
-                command: proposal.remedy().command(),
-                refresh: None,
-                message: format!("Some stacks weren't discovered: {}", proposal.remedy()),
-                stack_ids: Vec::new(),
-                without_remedy: "Some stacks weren't discovered".to_owned(),
-                remedy: Some(proposal.remedy()),
-            });
+        if advisor.proposal.is_some() && report.gap(GapReason::NoState).is_none() {
+            let gap = Gap::in_stacks(advisor.snapshot, GapReason::NoState, Vec::new());
+            let problem = "Some stacks weren't discovered".to_owned();
+            report.gaps.push(GapReport::new(advisor, &gap, problem));
         }
         report
     }
@@ -115,7 +103,10 @@ impl CoverageReport {
     }
 
     pub fn from_coverage(advisor: &Advisor, coverage: &Coverage) -> Self {
-        let gaps = coverage.gaps.iter().map(|gap| GapReport::new(advisor, gap));
+        let gaps = coverage
+            .gaps
+            .iter()
+            .map(|gap| GapReport::new(advisor, gap, describe_extent(gap)));
         Self {
             compared: coverage.compared,
             total: coverage.total(),
@@ -248,10 +239,9 @@ impl CoverageReport {
 }
 
 impl GapReport {
-    fn new(advisor: &Advisor, gap: &Gap) -> Self {
+    fn new(advisor: &Advisor, gap: &Gap, without_remedy: String) -> Self {
         let stack_names: Vec<_> = gap.stacks.iter().map(|stack| stack.name()).collect();
-        let mut message = describe_extent(gap);
-        let without_remedy = message.clone();
+        let mut message = without_remedy.clone();
         let remedy = find_remedy(advisor, gap);
         if let Some(remedy) = &remedy {
             message += &format!(": {}", remedy.describe(advisor.medium));

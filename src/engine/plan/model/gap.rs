@@ -93,15 +93,6 @@ pub enum GapReason {
 }
 
 impl GapReason {
-    /// Whether the fix is to set an argument in the provider block, because no setting can supply
-    /// the value.
-    pub fn needs_provider_argument(self) -> bool {
-        matches!(
-            self,
-            Self::UnknownScopeWithoutKey | Self::UnknownRegion | Self::UnknownZone
-        )
-    }
-
     /// Whether the gap comes from the project's setup and exists regardless of edits, like missing
     /// state. The other gaps concern a specific pending change.
     pub fn is_setup_gap(self) -> bool {
@@ -128,11 +119,16 @@ impl GapReason {
     /// Whether the gap means that a resource's ID can't be derived from the configuration, although
     /// its state would contain it.
     pub fn is_unknown_id_gap(self) -> bool {
-        self.needs_provider_argument()
-            || matches!(
-                self,
-                Self::UnknownScope | Self::UnknownValue | Self::UnconfirmedDefault | Self::NoRule
-            )
+        matches!(
+            self,
+            Self::UnknownScope
+                | Self::UnknownScopeWithoutKey
+                | Self::UnknownRegion
+                | Self::UnknownZone
+                | Self::UnknownValue
+                | Self::UnconfirmedDefault
+                | Self::NoRule
+        )
     }
 
     /// Whether the gap means that some blocks weren't read. They may have been edited, or may use

@@ -201,6 +201,22 @@ fn following_the_next_step_for_an_unlinked_variable_file_gets_its_edit_checked()
 }
 
 #[test]
+fn new_read_of_an_unresolved_state_is_not_described_as_changing_an_output() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
+    let reader = indoc! {r#"
+        variable "tier" {}
+        data "terraform_remote_state" "r" {
+          backend = "s3"
+          config  = { key = "elsewhere/${var.tier}" }
+        }
+        output "app" { value = data.terraform_remote_state.r.outputs.app }
+    "#};
+    repository.write("b/reader.tf", reader);
+    let listed = list_unchecked(&repository).concat();
+    assert_contains_but_not(&listed, "reads `outputs.app`", "changes");
+}
+
+#[test]
 fn missing_module_is_only_blamed_on_the_submodule_that_contains_it() {
     let call = |source| format!("module \"m\" {{ source = \"{source}\" }}\n");
     for (source, step) in [
