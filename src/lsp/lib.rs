@@ -34,6 +34,7 @@ mod transport;
 use std::io::Write as _;
 use std::path::Path;
 use std::process::ExitCode;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 use gantrycd_base::pool::start_pool;
@@ -70,10 +71,11 @@ pub fn replay(file: &Path, longest_pause: Duration) -> ExitCode {
 /// Starts the thread pool and the async runtime, and runs `future` to completion. If any of that
 /// fails, prints the error and returns exit code 2.
 fn run_in_runtime(future: impl Future<Output = std::io::Result<ExitCode>>) -> ExitCode {
-    // Start three blocking threads: one each for standard input, standard output and a request.
+    // Start three blocking threads: one each for standard input, standard output and a fetch.
     let start = |()| start_runtime(rayon::current_num_threads(), 3);
     let runtime = start_pool().map_err(std::io::Error::other).and_then(start);
     let result = runtime.and_then(|runtime| {
+        LazyLock::force(&runtime::tasks::COMPUTING_POOL);
         let exit_code = runtime.block_on(future);
         // Don't let a blocking read from standard input keep the process alive.
         runtime.shutdown_background();

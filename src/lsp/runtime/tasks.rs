@@ -9,10 +9,12 @@
 use std::future::poll_fn;
 use std::sync::{Arc, LazyLock, Weak, mpsc};
 use std::task::{Context, Wake, Waker};
+use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::Either;
 use parking_lot::Mutex;
+use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::{oneshot, watch};
 use tokio::task::coop::unconstrained;
 use tokio::task::{JoinError, JoinHandle};
@@ -86,12 +88,33 @@ pub(crate) fn spawn_with_result<T: Send + 'static>(
     }
 }
 
-/// Runs a computation on Tokio's blocking thread pool.
+/// Each thread keeps its own pages in the allocator, so more of them would mean more memory.
+const MAX_COMPUTING_THREADS: usize = 3;
+
+/// The thread pool for [`in_thread`]. The main runtime's pool would grow with each burst of
+/// requests, and can't be limited because programs that fetch state occupy it for a long time.
+pub(crate) static COMPUTING_POOL: LazyLock<Runtime> = LazyLock::new(|| {
+    let pool = Builder::new_current_thread()
+        .max_blocking_threads(MAX_COMPUTING_THREADS)
+        .thread_keep_alive(Duration::MAX)
+        .build()
+        .expect("a runtime without drivers needs no resources");
+    // Start one thread now, in case the system refuses more later.
+    pool.spawn_blocking(|| ());
+    pool
+});
+
+/// Runs a computation on another thread, as soon as one is free.
 pub(crate) async fn in_thread<T: Send + 'static>(
     compute: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, JoinError> {
     let _work = Work::start();
-    tokio::task::spawn_blocking(compute).await
+    let runtime = Handle::current();
+    let task = COMPUTING_POOL.spawn_blocking(move || {
+        let _context = runtime.enter();
+        compute()
+    });
+    task.await
 }
 
 /// Awaits a backend, a database or an external program, counting it as network work. Any timeouts
@@ -151,5 +174,34 @@ impl Wake for CountingWaker {
             next_poll.lock().get_or_insert_with(Work::start);
         }
         self.inner.wake_by_ref();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::HashSet;
+
+    use futures::future::try_join_all;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn burst_of_requests_shares_a_few_threads() {
+        let gate = Arc::new(Mutex::new(()));
+        let requests = (0..20).map(|_| {
+            let gate = gate.clone();
+            in_thread(move || {
+                let _open = gate.lock();
+                std::thread::current().id()
+            })
+        });
+        let mut burst = try_join_all(requests);
+        // Submit all of the requests before any can finish.
+        {
+            let _closed = gate.lock();
+            assert!((&mut burst).now_or_never().is_none());
+        }
+        let threads: HashSet<_> = burst.await.unwrap().into_iter().collect();
+        assert!(threads.len() <= MAX_COMPUTING_THREADS, "{threads:?}");
     }
 }
