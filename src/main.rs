@@ -31,11 +31,16 @@ fn main() -> ExitCode {
             log,
             record,
             redact,
-        } => lsp::serve(&LogOptions {
-            log,
-            record,
-            redact,
-        }),
+        } => {
+            // The server disables huge pages. Unless mimalloc is told so, it only returns whole
+            // 2 MiB ranges to the system, and memory use stays near its highest level so far.
+            mimalloc::option_set_enabled(mimalloc::sys::mi_option_allow_thp, false);
+            lsp::serve(&LogOptions {
+                log,
+                record,
+                redact,
+            })
+        }
         ServerMode::Replay {
             file,
             longest_pause,
