@@ -31,6 +31,9 @@ static TASK_RUNNER: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"^(make|just|task|rake|yarn|(cargo|go|mise|p?npm|poetry|uv) run)( |$)").unwrap()
 });
 
+/// The files in which task runners usually find their code.
+const TASK_FILES: &str = "./Makefile ./justfile";
+
 /// Matches the name or the inputs of an action that probably sets environment variables, such as
 /// `owner/dotenv@v1` or `toJSON(secrets)`.
 static EXPORTING_ACTION: LazyLock<Regex> = LazyLock::new(|| {
@@ -64,7 +67,14 @@ impl StepEffects {
         let action = literal("uses").unwrap_or_default();
         let inputs = step.get("with").map_or("", |it| source.slice(it.span));
         let is_local = action.starts_with("./");
-        let named = files.find_named(if is_local { action } else { script }, root, directory);
+        let commands = split_commands(script);
+        let runs_task = commands
+            .iter()
+            .any(|it| TASK_RUNNER.is_match(&it.join(" ")));
+        let local_action = if is_local { action } else { "" };
+        let task_files = if runs_task { TASK_FILES } else { "" };
+        let paths = [script, local_action, task_files].join("\n");
+        let named = files.find_named(&paths, root, directory);
 
         let mut effects = Self::default();
         for text in named.texts.iter().map(|it| &**it).chain([script, inputs]) {
@@ -73,12 +83,8 @@ impl StepEffects {
                 .merge(&MentionedInputs::find_in_text(text));
             effects.generated_files.extend(find_generated_files(text));
         }
-        let commands = split_commands(script);
-        let runs_unread_code = named.is_incomplete
-            || is_local && named.texts.is_empty()
-            || commands
-                .iter()
-                .any(|it| TASK_RUNNER.is_match(&it.join(" ")));
+        let runs_unread_code =
+            runs_task || named.is_incomplete || is_local && named.texts.is_empty();
         let may_export = runs_unread_code
             || EXPORTING_ACTION.is_match(&without_hash_comments(&format!("{action}\n{inputs}")));
         let sources = &mut effects.mentioned.unknown_sources;

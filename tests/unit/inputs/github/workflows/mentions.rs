@@ -63,6 +63,14 @@ fn unrecognized_command_makes_only_the_variables_that_it_names_unknown() {
 }
 
 #[test]
+fn makefile_makes_the_variables_that_it_exports_unknown_if_the_workflow_runs_make() {
+    let makefile = "#- Makefile\nexport TF_VAR_n := $(shell cat NAME)\n";
+    assert!(!is_n_known("run: make apply", makefile));
+    assert!(is_n_known("run: make apply", &makefile.replace("_n", "_m")));
+    assert!(is_n_known("run: ./apply.sh", makefile));
+}
+
+#[test]
 fn variable_named_only_in_a_comment_stays_known() {
     for steps in [
         "run: ./apply.sh # -var n=x TF_VAR_n",
