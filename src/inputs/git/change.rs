@@ -352,6 +352,10 @@ impl GitRepository {
             let path = normalize(&self.root().join(name));
             unwatched.remove(name);
             match (modes.old, modes.new) {
+                // An empty submodule has no files to compare, so its directory stands for them.
+                (SUBMODULE_MODE, SUBMODULE_MODE) if !path.join(".git").exists() => {
+                    files.insert(path, FileVersion::Missing);
+                }
                 (SUBMODULE_MODE, _) => {
                     files.extend(self.read_submodule(name, Some(ids.old), filtered)?)
                 }
