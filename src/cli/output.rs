@@ -72,27 +72,22 @@ pub(super) struct OutputOptions {
 /// Prints the report to standard output. If the format leaves out what wasn't checked, that goes to
 /// standard error.
 pub(super) fn print(report: &CheckReport, options: &OutputOptions) -> Result<(), String> {
+    use CheckFormat::{Concise, Github, Gitlab, Junit, Sarif, Text};
+
     super::print_verbatim(&render(report, options)?)?;
-    // These formats have no way to say what wasn't checked.
-    if matches!(options.format, CheckFormat::Github | CheckFormat::Gitlab) {
-        match report.summary.since {
-            Some(_) => summary::list_unchecked(report)
-                .into_iter()
-                .chain(summary::count_unchecked(report))
-                .for_each(super::print_message),
-            None => super::print_coverage(&report.summary.coverage),
-        }
-    } else if options.is_quiet
-        || !matches!(options.format, CheckFormat::Text | CheckFormat::Concise)
-    {
+    let since = report.summary.since.as_ref();
+    match (options.format, since) {
+        // These formats have no way to say what wasn't checked.
+        (Github | Gitlab | Junit | Sarif, Some(_)) => summary::list_unchecked(report)
+            .into_iter()
+            .chain(summary::count_unchecked(report))
+            .for_each(super::print_message),
+        (Github | Gitlab, None) => super::print_coverage(&report.summary.coverage),
+        (Text | Concise, _) if !options.is_quiet => {}
         // If the comparison with the base was incomplete, the CI log must say so, even if the
         // report is redirected to a file.
-        for gap in report.summary.since.iter().flat_map(|it| &it.gaps) {
-            super::print_message(format!("warning: {gap}"));
-        }
-        if matches!(options.format, CheckFormat::Junit | CheckFormat::Sarif) {
-            report.unchecked.lines.iter().for_each(super::print_message);
-        }
+        _ => (since.iter().flat_map(|it| &it.gaps))
+            .for_each(|gap| super::print_message(format!("warning: {gap}"))),
     }
     Ok(())
 }

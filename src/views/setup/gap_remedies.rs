@@ -74,7 +74,7 @@ pub(super) fn locate_module<'a>(
             let common = ancestors.find(|it| directory.starts_with(it));
             if let Some(common) = common.filter(|it| **it != *snapshot.root && directory.is_dir()) {
                 return GapRemedy::new(format!(
-                    "run `check` in {}, because module {} is outside this workspace",
+                    "run the same command in {}, because module {} is outside this workspace",
                     quote(clean_path(&path_from(&snapshot.root, common))),
                     quote(path_from(&snapshot.root, &directory))
                 ));

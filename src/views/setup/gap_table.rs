@@ -99,7 +99,7 @@ impl GapRow {
             UnconfirmedDefault =>
                 ("unknown-value", "variable default that may be overridden", ProvideValues),
             MayReplace =>
-                ("may-replace", "only a plan can rule out a replacement", Fixed(CHECK_PLAN)),
+                ("may-replace", "replacement can't be ruled out", Fixed(CHECK_PLAN)),
             UnconfirmedImport =>
                 ("unconfirmed-import", "import may leave an argument unset", Fixed(CHECK_PLAN)),
             UnknownRead => ("unknown-read", "unknown use of a changing output", Fixed(SET_VALUE)),

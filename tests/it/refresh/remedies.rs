@@ -337,7 +337,7 @@ fn fix_missing_files(user: &mut User) {
     ));
     user.shell(&format!("cd shop; {COMMIT}"));
     let status = user.shell("cd shop; gantrycd-ls status 2>&1");
-    assert!(status.contains("run `check` in `..`"), "{status}");
+    assert!(status.contains("run the same command in `..`"), "{status}");
     assert!(
         user.gaps()
             .iter()

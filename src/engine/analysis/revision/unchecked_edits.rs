@@ -58,10 +58,10 @@ pub enum EditEffect {
     /// The edit may replace an object that holds data or keys.
     MayLoseData,
     MayReplace,
+    /// The stack reads an output from a different state than before.
+    Reads,
     Imports,
     Changes,
-    /// The stack starts reading an output of another state.
-    Reads,
     Adds,
 }
 

@@ -294,7 +294,7 @@ fn ssm_parameter_edit_is_listed_as_not_checked_if_either_account_is_unknown() {
         repository.edit("a/main.tf", "old", "new");
         let report = repository.run("check --since=HEAD").out;
         assert_eq!(
-            report.contains("Not checked"),
+            report.contains("1 edit not checked"),
             !stacks_with_unknown_account.is_empty(),
             "{report}"
         );

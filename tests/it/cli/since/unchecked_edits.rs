@@ -217,6 +217,29 @@ fn new_read_of_an_unresolved_state_is_not_described_as_changing_an_output() {
 }
 
 #[test]
+fn new_commit_of_an_empty_submodule_is_reported_as_not_checked() {
+    let call = "module \"m\" { source = \"../library/net\" }\n";
+    let repository = Repository::new(&[("a", call), ("b", TOPIC_LOOKUP)]);
+    repository.write(".gitmodules", "[submodule \"library\"]\n\tpath = library\n");
+    std::fs::create_dir(repository.path("library")).unwrap();
+    let pin = |digit: &str| {
+        let commit = digit.repeat(40);
+        repository.git(&format!(
+            "update-index --add --cacheinfo 160000,{commit},library"
+        ));
+    };
+    let report = || repository.run("check --since=HEAD").out;
+    pin("1");
+    repository.commit();
+    assert_contains_but_not(&report(), "0 errors", "ot checked");
+
+    pin("2");
+    let report = report();
+    assert!(report.contains("not checked"), "{report}");
+    assert!(report.contains("git submodule update --init"), "{report}");
+}
+
+#[test]
 fn missing_module_is_only_blamed_on_the_submodule_that_contains_it() {
     let call = |source| format!("module \"m\" {{ source = \"{source}\" }}\n");
     for (source, step) in [
