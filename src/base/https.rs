@@ -1,6 +1,8 @@
 //! The TLS, timeout and redirect settings shared by our HTTP clients, and the rule for which URLs
 //! are safe to send credentials to.
 
+pub mod proxy;
+
 use std::net::IpAddr;
 use std::time::Duration;
 

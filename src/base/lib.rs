@@ -25,7 +25,6 @@ pub mod lazy_list;
 pub mod limits;
 pub mod pool;
 pub mod programs;
-pub mod proxy;
 pub mod text;
 pub mod versions;
 pub mod work;

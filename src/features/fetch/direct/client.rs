@@ -13,8 +13,8 @@ use std::path::Path;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
+use gantrycd_base::https::proxy::{bypasses_proxy, find_proxy};
 use gantrycd_base::https::{client_config, is_confidential};
-use gantrycd_base::proxy::{bypasses_proxy, find_proxy};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;

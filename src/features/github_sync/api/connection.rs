@@ -9,8 +9,8 @@ use std::path::Path;
 
 use gantrycd_base::files::RemoteUrl;
 use gantrycd_base::https::is_confidential;
+use gantrycd_base::https::proxy::{UnsupportedProxy, bypasses_proxy, find_proxy};
 use gantrycd_base::programs::program_output;
-use gantrycd_base::proxy::{UnsupportedProxy, bypasses_proxy, find_proxy};
 use gantrycd_inputs::git::Git;
 use ureq::Proxy;
 use ureq::http::Uri;

@@ -11,7 +11,7 @@ use ipnet::IpNet;
 use ureq::http::Uri;
 use ureq::{Proxy, ProxyProtocol};
 
-use crate::https::is_loopback;
+use super::is_loopback;
 
 const HTTPS_PORT: u16 = 443;
 
