@@ -19,10 +19,7 @@ use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_plan::{GapReason, Stack};
 use gantrycd_views::report::describe_state;
 use gantrycd_views::report::json::FORMAT_VERSION;
-use gantrycd_views::setup::{
-    Advisor, CoverageReport, NO_STATE_SOURCE, environment_advice,
-    suggest_scope_for_undeployed_stack,
-};
+use gantrycd_views::setup::{Advisor, CoverageReport, NO_STATE_SOURCE, environment_advice};
 use serde_json::{Value, json};
 
 use super::{OutputFormat, WorkspaceArgs};
@@ -159,13 +156,6 @@ impl StackAdvice {
             } else {
                 advice.add(step.cause, &format!(": {}", step.clause));
             }
-        }
-        if let Some(block) = suggest_scope_for_undeployed_stack(stack) {
-            advice.text += &format!(
-                ". If it isn't deployed yet, check a plan with `--plan`, or add `{block}` to \
-                 {WORKSPACE_FILE}"
-            );
-            advice.causes.push("its scope is unknown".to_owned());
         }
         if let Some(gap) = unit_gap(stack) {
             advice.add(

@@ -52,9 +52,7 @@ pub use coverage_report::CoverageReport;
 pub(crate) use coverage_report::GapReport;
 pub use gap_table::GapRow;
 pub use lone_directory::is_lone_directory;
-pub use next_step::{
-    Advisor, NO_STATE_SOURCE, NextStep, environment_advice, suggest_scope_for_undeployed_stack,
-};
+pub use next_step::{Advisor, NO_STATE_SOURCE, NextStep, environment_advice};
 pub use outside_files::OutsideFile;
 pub use recommendation::Recommendation;
 pub(crate) use remedy::GapRemedy;

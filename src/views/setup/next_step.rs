@@ -18,7 +18,6 @@ use gantrycd_base::text::count_noun;
 use gantrycd_base::text::secrets::is_secret_name;
 use gantrycd_base::text::shell_word;
 use gantrycd_checks::Medium;
-use gantrycd_identity::{Mode, ProviderRules, ResourceType};
 use gantrycd_inputs::config::BackendConfig;
 use gantrycd_inputs::project::{
     DEFAULT_WORKSPACE, StackId, StackInput, WORKSPACE_FILE, WrittenStates,
@@ -31,9 +30,7 @@ use super::Proposal;
 use super::backend_example::{BackendExample, find_labels_in_use};
 use super::gap_remedies::has_unread_values;
 use super::generators::GeneratorSearch;
-use super::remedy::{
-    CORRECT_FILES, DELETE_COPY, GapRemedy, IMPORT_IF_DEPLOYED, RefreshScope, write_scope_example,
-};
+use super::remedy::{CORRECT_FILES, DELETE_COPY, GapRemedy, IMPORT_IF_DEPLOYED, RefreshScope};
 use super::scopes::ScopeEvidence;
 use crate::report::describe_gap;
 
@@ -223,25 +220,6 @@ impl<'a> Advisor<'a> {
             _ => format!("run `{}`", step.command(stack)),
         }
     }
-}
-
-/// Suggests a `scopes` setting for a stack that shows no sign of being deployed, so that its
-/// predicted identities are fully checked. Returns `None` if the stack is deployed, or if none of
-/// its resources has a predictable ID.
-pub fn suggest_scope_for_undeployed_stack(stack: &StackInput) -> Option<String> {
-    if stack.completeness.is_deployed() {
-        return None;
-    }
-    let tree = stack.tree.as_ref()?;
-    let blocks = tree
-        .distinct_modules()
-        .flat_map(|module| module.resources());
-    let mut types = blocks.filter_map(|block| block.base().resource());
-    let (_, resource_type, _) = types.find(|(mode, resource_type, _)| {
-        *mode == Mode::Managed && ResourceType::find(resource_type).has_predictable_id()
-    })?;
-    let key = ProviderRules::for_type(resource_type).scope_name();
-    Some(write_scope_example(stack, key, "ID"))
 }
 
 fn has_older_copy(stack: &LazyStack) -> bool {

@@ -59,10 +59,13 @@ impl GapRemedy {
     pub(super) fn command(&self) -> Option<String> {
         let clause = self.to_string();
         let mut code = clause.split('`').skip(1).step_by(2);
-        code.find_map(|span| match span.split(' ').next()? {
-            "gantrycd-ls" | "git" | "git-crypt" | "terraform" => Some(span.to_owned()),
-            "--plan" => Some("gantrycd-ls check --plan STACK=FILE".to_owned()),
-            _ => None,
+        let programs = ["gantrycd-ls ", "git ", "git-crypt ", "terraform "];
+        code.find_map(|span| {
+            let plan = span
+                .starts_with("--plan")
+                .then_some("gantrycd-ls check --plan STACK=FILE");
+            let own = programs.iter().any(|it| span.starts_with(it));
+            own.then_some(span).or(plan).map(str::to_owned)
         })
     }
 

@@ -65,7 +65,7 @@ fn check_reports_hitting_the_evaluation_limit_only_if_it_needs_the_consumers_of_
     assert!(truncated.contains("1 edit not checked"), "{truncated}");
     let details = run(FEW_STEPS, "check --since=HEAD --details");
     assert!(
-        details.contains("stack `a` at a size limit (500 steps in one stack)"),
+        details.contains("Analysis limit reached (500 steps in one stack)"),
         "{details}"
     );
 

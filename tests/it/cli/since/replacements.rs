@@ -70,10 +70,9 @@ fn subnet_replacement_that_depends_on_a_variable_default_warns_only_with_the_sin
         let checked = repository.run("check");
         assert_eq!(checked.code, Some(0));
         assert!(
-            checked.out.contains(
-                "may replace 1 resource that other stacks need (`aws_subnet.jobs` in stack \
-                 `network`)"
-            ),
+            checked
+                .out
+                .contains("Replacement can't be ruled out (`aws_subnet.jobs` in stack `network`)"),
             "{checked:?}"
         );
         // `explain` also says that the subnet may be replaced, and that its planned action is

@@ -206,8 +206,9 @@ fn new_read_of_an_unresolved_state_is_not_described_as_changing_an_output() {
     let reader = indoc! {r#"
         variable "tier" {}
         data "terraform_remote_state" "r" {
-          backend = "s3"
-          config  = { key = "elsewhere/${var.tier}" }
+          backend   = "s3"
+          workspace = var.tier
+          config    = { bucket = "states", key = "elsewhere" }
         }
         output "app" { value = data.terraform_remote_state.r.outputs.app }
     "#};
