@@ -15,7 +15,6 @@ mod directory_placeholders;
 mod environment_files;
 mod file_pattern;
 mod gap_remedies;
-mod gap_table;
 mod generators;
 mod home_files;
 mod labels;
@@ -24,7 +23,6 @@ mod next_step;
 mod outside_files;
 mod pipelines;
 mod recommendation;
-mod remedy;
 mod repository;
 pub(crate) mod scope_blocks;
 mod scopes;
@@ -48,15 +46,15 @@ use gantrycd_inputs::settings::Tool;
 use gap_remedies::find_missing_var_file;
 use repository::{Repository, StackDirectory};
 
+use crate::report::remedy::GapRemedy;
+
+pub use crate::report::remedy::RefreshScope;
 pub use coverage_report::CoverageReport;
 pub(crate) use coverage_report::GapReport;
-pub use gap_table::GapRow;
 pub use lone_directory::is_lone_directory;
 pub use next_step::{Advisor, NO_STATE_SOURCE, NextStep, environment_advice};
 pub use outside_files::OutsideFile;
 pub use recommendation::Recommendation;
-pub(crate) use remedy::GapRemedy;
-pub use remedy::RefreshScope;
 pub use settings_edit::SettingsEdit;
 pub use unchecked_lines::UncheckedLines;
 

@@ -9,7 +9,7 @@ use std::time::SystemTime;
 use gantrycd_analysis::{Coverage, Snapshot, count_reviewed_coverage};
 use gantrycd_checks::{self as checks, Finding, Severity};
 use gantrycd_inputs::settings::Settings;
-use gantrycd_views::setup::GapRow;
+use gantrycd_views::report::GapRow;
 
 pub struct Verdict {
     /// Each finding, as `SEVERITY CODE STACK: TITLE`.

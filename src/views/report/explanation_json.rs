@@ -15,8 +15,7 @@ use serde_json::{Value, json};
 
 use super::json::{location_json, row_name_json, timed_state_json};
 use super::uses::end_json;
-use super::{ConfiguredTag, Explanation, MissingOwner, RowRelation};
-use crate::setup::GapRow;
+use super::{ConfiguredTag, Explanation, GapRow, MissingOwner, RowRelation};
 
 /// Converts everything known about a resource to a JSON object.
 pub fn explanation_json(snapshot: &Snapshot, explanation: &Explanation) -> Value {

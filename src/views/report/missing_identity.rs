@@ -15,8 +15,7 @@ use gantrycd_plan::predict::{KnownId, KnownParts, MissingPart, find_known_parts}
 use gantrycd_plan::{GapReason, Stack};
 
 use super::compared_arguments::{describe_absent_id, describe_compared_arguments};
-use super::{EndpointReport, Markup};
-use crate::setup::GapRow;
+use super::{EndpointReport, GapRow, Markup};
 
 const UNCONFIRMED_DEFAULT: &str =
     "it depends on a variable default that your pipeline may override";

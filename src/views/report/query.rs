@@ -17,8 +17,7 @@ use gantrycd_inputs::project::{NodeId, StackId, normalize};
 use gantrycd_plan::Stack;
 
 use super::suggestions::{find_nearest, not_found_message};
-use super::{Heading, Markup};
-use crate::setup::GapRow;
+use super::{GapRow, Heading, Markup};
 
 /// How a query was interpreted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -22,10 +22,9 @@ use gantrycd_language::eval::Location;
 use super::phrases::name_resource;
 use super::uses::{end_address, locate_end};
 use super::{
-    Explanation, IdentityStatus, Markup, MissingIdentity, QueryKind, Relation, ResourceMatches,
-    RowRelation, group_by_phrase, row_name,
+    Explanation, GapRow, IdentityStatus, Markup, MissingIdentity, QueryKind, Relation,
+    ResourceMatches, RowRelation, group_by_phrase, row_name,
 };
-use crate::setup::GapRow;
 
 /// The width of wrapped text, in characters.
 const WIDTH: usize = 96;

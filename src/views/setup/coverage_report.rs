@@ -17,9 +17,9 @@ use gantrycd_plan::GapReason;
 use serde::Serialize;
 
 use super::gap_remedies::find_remedy;
-use super::gap_table::GapRow;
-use super::remedy::GapRemedy;
 use super::{Advisor, Recommendation, RefreshScope};
+use crate::report::gap_table::GapRow;
+use crate::report::remedy::GapRemedy;
 
 /// The maximum number of gaps in a summary.
 const MAX_GAPS: usize = 3;

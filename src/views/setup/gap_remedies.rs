@@ -16,13 +16,13 @@ use gantrycd_inputs::project::{
 use gantrycd_plan::{GapReason, LazyStack};
 
 use super::file_pattern::path_from;
-use super::gap_table::{GapRow, RemedyRule};
 use super::next_step::names_workspace;
-use super::remedy::{
+use super::{Advisor, NextStep, environment_advice};
+use crate::report::gap_table::{GapRow, RemedyRule};
+use crate::report::remedy::{
     ADD_VAR_FILES, CHECK_PLAN, CORRECT_FILES, GapRemedy, INIT_SUBMODULES, RefreshScope,
     SET_VARIABLES, write_scope_example,
 };
-use super::{Advisor, NextStep, environment_advice};
 
 /// Returns the advice for closing a gap, or `None` if we have none to offer.
 pub(super) fn find_remedy(advisor: &Advisor, gap: &Gap) -> Option<GapRemedy> {

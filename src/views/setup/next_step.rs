@@ -30,9 +30,11 @@ use super::Proposal;
 use super::backend_example::{BackendExample, find_labels_in_use};
 use super::gap_remedies::has_unread_values;
 use super::generators::GeneratorSearch;
-use super::remedy::{CORRECT_FILES, DELETE_COPY, GapRemedy, IMPORT_IF_DEPLOYED, RefreshScope};
 use super::scopes::ScopeEvidence;
 use crate::report::describe_gap;
+use crate::report::remedy::{
+    CORRECT_FILES, DELETE_COPY, GapRemedy, IMPORT_IF_DEPLOYED, RefreshScope,
+};
 
 /// The cause that `NextStep::describe_cause` reports when importing is the only way to obtain a
 /// stack's state.

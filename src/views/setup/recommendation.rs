@@ -14,11 +14,13 @@ use gantrycd_plan::GapReason;
 
 use super::coverage_report::name_subjects;
 use super::gap_remedies::find_remedy;
-use super::gap_table::{GapRow, SET_SCOPE};
-use super::remedy::{CHECK_PLAN, GapRemedy, IMPORT_IF_DEPLOYED, RefreshScope, SET_VARIABLES};
 use super::scope_blocks::propose_scope_blocks;
 use super::variable_block::propose_variable_block;
 use super::{Advisor, environment_advice};
+use crate::report::gap_table::{GapRow, SET_SCOPE};
+use crate::report::remedy::{
+    CHECK_PLAN, GapRemedy, IMPORT_IF_DEPLOYED, RefreshScope, SET_VARIABLES,
+};
 
 /// The most useful setup step, plus an alternative that works without credentials if that step
 /// needs them.

@@ -17,10 +17,10 @@ use gantrycd_inputs::project::StackId;
 use gantrycd_plan::GapReason;
 
 use super::gap_remedies::{find_remedy, locate_module};
-use super::gap_table::GapRow;
-use super::remedy::{ADD_VAR_FILES, CHECK_PLAN, SET_VARIABLES};
 use super::{Advisor, OutsideFile};
 use crate::report::Markup;
+use crate::report::gap_table::GapRow;
+use crate::report::remedy::{ADD_VAR_FILES, CHECK_PLAN, SET_VARIABLES};
 
 /// The maximum number of edits that get a line of their own in the short form.
 const MAX_LINES: usize = 10;

@@ -335,7 +335,7 @@ fn fix_missing_files(user: &mut User) {
         user.bucket.backend("a"),
         call("../../m")
     ));
-    user.shell(&format!("cd shop; {COMMIT}"));
+    user.shell(&format!("rm gantrycd.hcl; cd shop; {COMMIT}"));
     let status = user.shell("cd shop; gantrycd-ls status 2>&1");
     assert!(status.contains("run the same command in `..`"), "{status}");
     assert!(
@@ -669,8 +669,8 @@ fn fix_unknown_values(user: &mut User) {
 /// Extracts the text of each remedy that is a constant, as in `const NAME: &str = "…";`.
 fn read_remedies() -> Vec<String> {
     let sources = [
-        include_str!("../../../src/views/setup/gap_table.rs"),
-        include_str!("../../../src/views/setup/remedy.rs"),
+        include_str!("../../../src/views/report/gap_table.rs"),
+        include_str!("../../../src/views/report/remedy.rs"),
     ];
     let source = sources.concat();
     // The second pattern matches a `\` that continues a string on the next line.

@@ -14,7 +14,7 @@ use std::time::SystemTime;
 
 use gantrycd_analysis::count_coverage;
 use gantrycd_support::fixture::Fixture;
-use gantrycd_views::setup::GapRow;
+use gantrycd_views::report::GapRow;
 use indoc::{formatdoc, indoc};
 
 const BACKEND: &str = indoc! {r#"

@@ -11,7 +11,7 @@ use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::Workspace;
 use gantrycd_plan::{Action, ResolvedRow};
 use gantrycd_support::fixture::{Fixture, check_without_data_loss};
-use gantrycd_views::setup::GapRow;
+use gantrycd_views::report::GapRow;
 use indoc::{formatdoc, indoc};
 
 /// The start of the `arn` attribute in a line of state.

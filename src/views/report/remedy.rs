@@ -13,16 +13,16 @@ use gantrycd_language::syntax::string_literal;
 use gantrycd_plan::ScopeKey;
 use serde_json::{Value, json};
 
-pub(super) const CHECK_PLAN: &str = "check a saved plan with `--plan STACK=FILE`";
-pub(super) const CORRECT_FILES: &str =
+pub(crate) const CHECK_PLAN: &str = "check a saved plan with `--plan STACK=FILE`";
+pub(crate) const CORRECT_FILES: &str =
     "fix the problems reported by `gantrycd-ls check --only syntax,unreadable-file`";
-pub(super) const INIT_SUBMODULES: &str = "run `git submodule update --init`";
-pub(super) const SET_VARIABLES: &str =
+pub(crate) const INIT_SUBMODULES: &str = "run `git submodule update --init`";
+pub(crate) const SET_VARIABLES: &str =
     "set `var_files` or `variables` in gantrycd.hcl, or check a plan with `--plan`";
-pub(super) const ADD_VAR_FILES: &str = "run `gantrycd-ls init` to add `var_files` to gantrycd.hcl";
-pub(super) const IMPORT_IF_DEPLOYED: &str =
+pub(crate) const ADD_VAR_FILES: &str = "run `gantrycd-ls init` to add `var_files` to gantrycd.hcl";
+pub(crate) const IMPORT_IF_DEPLOYED: &str =
     "if a stack is already deployed, import its state with `gantrycd-ls import-state STACK FILE`";
-pub(super) const DELETE_COPY: &str = "if the stack is gone and its objects have been destroyed or \
+pub(crate) const DELETE_COPY: &str = "if the stack is gone and its objects have been destroyed or \
     imported elsewhere, delete its cached state with `gantrycd-ls refresh --force STACK`";
 
 /// An action that closes a coverage gap, displayed as an imperative clause.
@@ -46,17 +46,17 @@ pub enum RefreshScope {
 }
 
 impl GapRemedy {
-    pub(super) fn new(clause: impl Into<String>) -> Self {
+    pub(crate) fn new(clause: impl Into<String>) -> Self {
         Self::Other(clause.into())
     }
 
-    pub(super) fn is(&self, clause: &str) -> bool {
+    pub(crate) fn is(&self, clause: &str) -> bool {
         matches!(self, Self::Other(own) if own == clause)
     }
 
     /// Returns the shell command that the remedy names, if there is one. Uppercase words such as
     /// `STACK` are placeholders for the user to fill in.
-    pub(super) fn command(&self) -> Option<String> {
+    pub(crate) fn command(&self) -> Option<String> {
         let clause = self.to_string();
         let mut code = clause.split('`').skip(1).step_by(2);
         let programs = ["gantrycd-ls ", "git ", "git-crypt ", "terraform "];
@@ -69,7 +69,7 @@ impl GapRemedy {
         })
     }
 
-    pub(super) fn describe(&self, medium: Medium) -> String {
+    pub(crate) fn describe(&self, medium: Medium) -> String {
         match (self, medium) {
             (Self::Refresh(RefreshScope::Modules), Medium::Editor) => {
                 format!("run \"{DOWNLOAD_ACTION}\"")
@@ -80,7 +80,7 @@ impl GapRemedy {
     }
 
     /// Returns what to refresh if the remedy is a `refresh` that the editor can run for the user.
-    pub(super) fn refresh_scope(&self) -> Option<RefreshScope> {
+    pub(crate) fn refresh_scope(&self) -> Option<RefreshScope> {
         match self {
             Self::Refresh(scope) => Some(*scope),
             Self::Other(_) => None,
@@ -113,7 +113,7 @@ impl RefreshScope {
 /// Writes an example `stack` block that sets a scope (an account, project or subscription). We
 /// don't suggest the top-level `scopes` setting, because it would put every environment in the same
 /// account.
-pub(super) fn write_scope_example(stack: &StackDefinition, key: &str, placeholder: &str) -> String {
+pub(crate) fn write_scope_example(stack: &StackDefinition, key: &str, placeholder: &str) -> String {
     // A label that is just the directory name wouldn't match its other Terraform workspaces.
     let label = if stack.siblings == SiblingStacks::OtherWorkspaces {
         format!("{{{0},{0}@*}}", globset::escape(stack.base_name()))

@@ -14,12 +14,12 @@ pub struct GapRow {
     pub code: &'static str,
     /// A few words that fit in parentheses, as in "deletes `module.cdn` (no state)".
     pub(crate) phrase: String,
-    pub(super) remedy: RemedyRule,
+    pub(crate) remedy: RemedyRule,
 }
 
-/// How to close a gap. The last four depend on the stacks involved, so the `gap_remedies` module
+/// How to close a gap. The last four depend on the stacks involved, so `setup::gap_remedies`
 /// works them out.
-pub(super) enum RemedyRule {
+pub(crate) enum RemedyRule {
     /// Nothing that the user can do would help.
     None,
     /// An imperative clause.
@@ -32,7 +32,7 @@ pub(super) enum RemedyRule {
     ProvideValues,
 }
 
-pub(super) const SET_SCOPE: &str =
+pub(crate) const SET_SCOPE: &str =
     "set `allowed_account_ids`, `project` or `subscription_id` in the provider block";
 const SET_ENDPOINT: &str = "set the server's address in a provider block in the root module";
 const SET_REGION: &str = "set the `region` that you deploy to in the provider block";
