@@ -110,7 +110,7 @@ pub(super) fn read_passed_file(
     path: &Value,
 ) -> Option<Option<Arc<ConfigFile>>> {
     let path = path.as_text()?;
-    if let Some(file) = files.get(&*clean_path(path)) {
+    if let Some(file) = files.get(&clean_path(path)) {
         return file.clone().map(Some);
     }
     // Any other relative path would be resolved inside Terragrunt's cache, so we can't follow it.
