@@ -70,10 +70,14 @@ impl ScriptFiles {
     }
 }
 
-/// Lists the words that may name a script or an action. The leading slash is dropped from a path
-/// such as `${{ github.action_path }}/setup.sh`.
+/// Lists the words that may name a script, an action or a task runner's file. The leading slash is
+/// dropped from a path such as `${{ github.action_path }}/setup.sh`.
 fn list_paths(text: &str) -> impl Iterator<Item = &str> {
-    let words = PATH.find_iter(text).map(|found| found.as_str());
+    let words = PATH.find_iter(text).map(|found| match found.as_str() {
+        "make" => "./Makefile",
+        "just" => "./justfile",
+        word => word,
+    });
     words
         .filter(|word| !word.contains("://"))
         .filter(|word| {

@@ -31,9 +31,6 @@ static TASK_RUNNER: LazyLock<Regex> = LazyLock::new(|| {
     Regex::new(r"^(make|just|task|rake|yarn|(cargo|go|mise|p?npm|poetry|uv) run)( |$)").unwrap()
 });
 
-/// The files in which task runners usually find their code.
-const TASK_FILES: &str = "./Makefile ./justfile";
-
 /// Matches the name or the inputs of an action that probably sets environment variables, such as
 /// `owner/dotenv@v1` or `toJSON(secrets)`.
 static EXPORTING_ACTION: LazyLock<Regex> = LazyLock::new(|| {
@@ -71,10 +68,7 @@ impl StepEffects {
         let runs_task = commands
             .iter()
             .any(|it| TASK_RUNNER.is_match(&it.join(" ")));
-        let local_action = if is_local { action } else { "" };
-        let task_files = if runs_task { TASK_FILES } else { "" };
-        let paths = [script, local_action, task_files].join("\n");
-        let named = files.find_named(&paths, root, directory);
+        let named = files.find_named(if is_local { action } else { script }, root, directory);
 
         let mut effects = Self::default();
         for text in named.texts.iter().map(|it| &**it).chain([script, inputs]) {

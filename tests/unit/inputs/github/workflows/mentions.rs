@@ -68,6 +68,8 @@ fn makefile_makes_the_variables_that_it_exports_unknown_if_the_workflow_runs_mak
     assert!(!is_n_known("run: make apply", makefile));
     assert!(is_n_known("run: make apply", &makefile.replace("_n", "_m")));
     assert!(is_n_known("run: ./apply.sh", makefile));
+    let script = format!("{makefile}#- apply.sh\nmake apply\n");
+    assert!(!is_n_known("run: ./apply.sh", &script));
 }
 
 #[test]
