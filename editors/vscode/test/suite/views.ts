@@ -36,7 +36,7 @@ export const views: Test[] = [
         // The resource total varies, because a file that an earlier test deleted may still be open.
         assert.match(status.text, /^\$\(layers\) 8 stacks {2}\$\(copy\) 2 duplicates$/);
         assert.match((status.tooltip as vscode.MarkdownString).value, /^5 errors, 0 warnings/m);
-        assert.match((status.tooltip as vscode.MarkdownString).value, /^Compared 45 of 5\d resources\n- 3/m);
+        assert.match((status.tooltip as vscode.MarkdownString).value, /^Compared 45 of 5\d resources\n- Invalid/m);
         assert.equal(status.backgroundColor, undefined);
       });
     },
