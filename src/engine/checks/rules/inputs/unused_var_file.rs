@@ -1,7 +1,7 @@
 //! You have edited a variable file that no stack is known to use, so the edit isn't checked.
 //!
 //! Terraform only reads such a file if you pass it with `-var-file`, and gantrycd-ls doesn't guess which
-//! stack receives it. This note only appears in the editor. `check --since` lists the file as
+//! stack receives it. This note only appears in the editor. `check --since` counts the edit as
 //! [not checked](../guide/reports.md#what-was-not-checked) instead.
 //!
 //! # Example
