@@ -15,7 +15,7 @@ use super::paths;
 use super::terraform::write_files;
 
 /// The commit of each release, from oldest to newest.
-const RELEASES: [Release; 10] = [
+const RELEASES: [Release; 11] = [
     Release("e04a8bb"),
     Release("344ec98"),
     Release("1aa028a"),
@@ -26,6 +26,7 @@ const RELEASES: [Release; 10] = [
     Release("7d8fcae"),
     Release("c967cdc"),
     Release("14e508f"),
+    Release("f473071"),
 ];
 
 /// A released version, identified by its commit.
