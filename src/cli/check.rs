@@ -208,7 +208,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     if let Some(index) = index {
         index.add_to(&mut read, |stack| is_checked(stack, &parts))?;
     }
-    let change = since.map(|it| it.finish(&read.workspace)).transpose()?;
+    let change = since.map(|it| it.finish(&read)).transpose()?;
     let start_of_checks = Instant::now();
     let findings = match change {
         Some(change) => {

@@ -59,7 +59,7 @@ pub(super) fn run(arguments: &FinishMoveArgs) -> Result<ExitCode, String> {
     let since = (arguments.since.as_ref()).map(|name| RevisionLookup::start(&path, name));
     let mut loaded = super::load_workspace(&arguments.path)?;
     let before = &match since {
-        Some(since) => since.finish(&loaded.workspace)?.assume_applied(&mut loaded),
+        Some(since) => since.finish(&loaded)?.assume_applied(&mut loaded),
         None => loaded.snapshot.clone(),
     };
     super::warn_unreadable_states(before);
@@ -179,7 +179,7 @@ fn compare_with_nearest_base(loaded: &mut LoadedWorkspace) -> Result<Option<Snap
     let Some(base) = Base::find(root, None).map_err(|error| error.to_string())? else {
         return Ok(None);
     };
-    let change = RevisionLookup::start(root, &base.name).finish(&loaded.workspace)?;
+    let change = RevisionLookup::start(root, &base.name).finish(loaded)?;
     Ok(Some(change.assume_applied(loaded)))
 }
 

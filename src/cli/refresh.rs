@@ -152,8 +152,8 @@ fn load_snapshots(arguments: &RefreshArgs) -> Result<(Snapshot, Vec<Snapshot>), 
     let loaded = super::load_workspace(directory)?;
     let mut older = Vec::new();
     if let Some(revision) = &arguments.since {
-        let change = RevisionLookup::start(&super::resolve(directory)?, revision)
-            .finish(&loaded.workspace)?;
+        let change =
+            RevisionLookup::start(&super::resolve(directory)?, revision).finish(&loaded)?;
         older = change.analyze_commits(&loaded);
     }
     Ok((loaded.snapshot, older))

@@ -13,7 +13,7 @@ use gantrycd_base::pool::RefusedThread;
 use gantrycd_checks::{CheckRunner, Finding, Reviewer};
 use gantrycd_inputs::git::{GitChange, GitError};
 use gantrycd_inputs::github::paths::find_repository_root;
-use gantrycd_inputs::project::{FileVersions, Workspace, relative};
+use gantrycd_inputs::project::{FileVersions, relative};
 use gantrycd_inputs::settings::Settings;
 use serde::Serialize;
 
@@ -74,8 +74,9 @@ impl RevisionLookup {
     }
 
     /// Waits for Git, then adds the changes in nested repositories, which aren't known until the
-    /// workspace has been loaded.
-    pub(super) fn finish(self, workspace: &Workspace) -> Result<ChangeSince, String> {
+    /// workspace has been loaded. Fails if a partial clone lacks a file that a stack uses.
+    pub(super) fn finish(self, loaded: &LoadedWorkspace) -> Result<ChangeSince, String> {
+        let workspace = &loaded.workspace;
         let own = self
             .change
             .map_err(|it| RefusedThread(it).to_string())?
@@ -98,7 +99,7 @@ impl RevisionLookup {
                 .reduce(|first, second| Ok(first?.join(second?)))
                 .ok_or(error.to_string())??,
         };
-        Ok(ChangeSince {
+        let change = ChangeSince {
             bases: BaseRevisions::for_all(BaseRevision {
                 name: self.name.clone(),
                 arrived_at: git.find_arrival(&workspace.root, &self.name),
@@ -107,7 +108,11 @@ impl RevisionLookup {
             }),
             name: self.name,
             git,
-        })
+        };
+        if change.needs_unfetched_file(loaded) {
+            return Err(change.git.missing_files().to_string());
+        }
+        Ok(change)
     }
 }
 
@@ -120,7 +125,7 @@ fn add_nested_clone(mut change: GitChange, clone: Result<GitChange, String>) -> 
     match clone {
         Ok(mut clone) => {
             change.files.append(&mut clone.files);
-            change.filtered.append(&mut clone.filtered);
+            change.unread.append(&mut clone.unread);
         }
         Err(reason) => change.gaps.push(format!(
             "changes in a nested repository were not checked: {reason}"
@@ -179,6 +184,18 @@ impl ChangeSince {
         snapshots.collect()
     }
 
+    /// Whether a stack of any compared version uses a file that a partial clone lacks.
+    fn needs_unfetched_file(&self, loaded: &LoadedWorkspace) -> bool {
+        let unfetched = &self.git.unread.unfetched;
+        !unfetched.is_empty()
+            && (self
+                .analyze_commits(loaded)
+                .iter()
+                .chain([&loaded.snapshot]))
+            .flat_map(|snapshot| snapshot.stacks.iter_lazy())
+            .any(|stack| !stack.used_paths(unfetched).is_empty())
+    }
+
     /// Returns the inputs for merging the revision's newer commits into the checkout, or `None` if
     /// the checkout isn't behind.
     fn find_branch<'a>(&'a self, checkout: &'a Snapshot) -> Option<Branch<'a>> {
@@ -222,7 +239,7 @@ impl ChangeSince {
             editor,
             bases: &self.bases,
             files: self.older_files(&loaded.snapshot),
-            filtered: &self.git.filtered,
+            filtered: &self.git.unread.filtered,
             checkout,
         };
         let unversioned = reviewer

@@ -18,7 +18,7 @@ use std::process::Command;
 use gantrycd_base::programs::{REPOSITORY_VARIABLES, helper_command};
 
 pub use base::Base;
-pub use change::{GitChange, GitError};
+pub use change::{GitChange, GitError, UnreadVersions};
 
 /// Runs read-only Git commands in the repository that contains a directory.
 pub struct Git {
@@ -89,8 +89,9 @@ impl Git {
         // We may inherit this when run from a hook. It would disable the pathspecs that select
         // filtered files.
         command.env_remove("GIT_LITERAL_PATHSPECS");
-        // Allow no protocols, or a partial clone would download missing objects.
-        command.env("GIT_ALLOW_PROTOCOL", "");
+        // A partial clone must not download missing objects. Older versions of Git only understand
+        // the second variable, and give up at the first such object.
+        command.envs([("GIT_NO_LAZY_FETCH", "1"), ("GIT_ALLOW_PROTOCOL", "")]);
         command.env("GIT_OPTIONAL_LOCKS", "0");
         Ok(command)
     }

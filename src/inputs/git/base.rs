@@ -111,7 +111,7 @@ impl Base {
             && self.change.files == other.change.files
             && self.change.newer == other.change.newer
             && self.change.outdated_submodules == other.change.outdated_submodules
-            && self.change.filtered == other.change.filtered
+            && self.change.unread == other.change.unread
     }
 
     /// Whether a reference may have moved since the base was read. This only checks file metadata

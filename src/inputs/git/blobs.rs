@@ -59,14 +59,14 @@ pub(super) fn parse_diff(diff: &str) -> Vec<DiffEntry<'_>> {
 
 impl Git {
     /// Reads `blobs` through a single `git` process, passing each one's contents to `insert`.
-    /// Returns `None` if a blob is missing from the clone.
+    /// Returns the paths of the blobs that the clone lacks.
     pub(super) fn read_blobs(
         &self,
         blobs: &[Blob],
         mut insert: impl FnMut(&Blob, FileVersion),
-    ) -> Result<Option<()>, GitError> {
+    ) -> Result<Vec<PathBuf>, GitError> {
         if blobs.is_empty() {
-            return Ok(Some(()));
+            return Ok(Vec::new());
         }
         let mut command = self.command(&["cat-file", "--batch", "--buffer"])?;
         command.stdin(Stdio::piped()).stdout(Stdio::piped());
@@ -81,13 +81,14 @@ impl Git {
                 .spawn_scoped(scope, write)
                 .map_err(RefusedThread)?;
             let mut output = BufReader::new(output);
+            let mut missing = Vec::new();
             for blob in blobs {
-                let Some(version) = blob.read_version(&mut output)? else {
-                    return Ok(None);
-                };
-                insert(blob, version);
+                match blob.read_version(&mut output)? {
+                    Some(version) => insert(blob, version),
+                    None => missing.push(blob.path.clone()),
+                }
             }
-            Ok(Some(()))
+            Ok(missing)
         });
         child.wait()?;
         result

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use gantrycd_base::files::{self, FileVersion, normalize};
+use gantrycd_base::files::{self, FileVersion, file_name, normalize};
 use gantrycd_base::pool::RefusedThread;
 use gantrycd_base::text::with_unix_line_ends;
 
@@ -23,9 +23,10 @@ use super::{Git, GitFailure};
 
 const SUBMODULE_MODE: &str = "160000";
 const ABSENT_MODE: &str = "000000";
+const CONFIGURATION_ENDINGS: [&str; 5] = [".hcl", ".tf", ".tfbackend", ".tfvars", ".tofu"];
 
 /// The difference between a merge base and the working tree, including untracked files.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct GitChange {
     /// The commit ID of the merge base.
     pub commit: String,
@@ -39,13 +40,29 @@ pub struct GitChange {
     pub newer: FileVersions,
     /// Messages that explain what couldn't be compared, and how to fix that.
     pub gaps: Vec<String>,
-    /// Files that may have changed, but whose other version can't be read without running a Git
-    /// filter such as git-crypt.
-    pub filtered: BTreeSet<PathBuf>,
+    pub unread: UnreadVersions,
     /// Submodules that are behind their recorded commit and need `git submodule update`.
     pub outdated_submodules: Vec<PathBuf>,
     /// The root directory of each repository that this change covers.
     repositories: Vec<PathBuf>,
+}
+
+/// The files whose other version Git can't provide.
+#[derive(Clone, PartialEq, Default)]
+pub struct UnreadVersions {
+    /// Files that may differ from the merge base or tip, but can't be compared. Git stores them
+    /// through a filter such as git-crypt, or their version in the merge base is `unfetched`.
+    pub filtered: BTreeSet<PathBuf>,
+    /// Files of either commit that a partial clone hasn't downloaded. A repository's root stands
+    /// for a missing tree.
+    pub unfetched: BTreeSet<PathBuf>,
+}
+
+impl UnreadVersions {
+    pub fn append(&mut self, other: &mut Self) {
+        self.filtered.append(&mut other.filtered);
+        self.unfetched.append(&mut other.unfetched);
+    }
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -77,13 +94,8 @@ pub enum GitError {
          fetch origin {commit}`"
     )]
     MissingSubmoduleCommit { path: String, commit: String },
-    #[error("this partial clone is missing files from {0}. Fetch them with `git diff --stat {0}`")]
+    #[error("this partial clone is missing files to compare. Fetch them with `{0}`")]
     MissingFiles(String),
-    #[error(
-        "this partial clone is missing files from {commit}. Fetch them, and those from the newer \
-         commits, with `git diff --stat {commit} && git diff --stat {commit}..{tip}`"
-    )]
-    MissingFilesBehind { commit: String, tip: String },
     #[error(
         "this clone doesn't have the default branch of remote {0}. Fetch it with `git remote \
          set-branches --add {0} '*' && git fetch {0} && git remote set-head {0} --auto`, or set \
@@ -112,46 +124,50 @@ impl GitChange {
         let repository = GitRepository::new(&normalize(&directory.join(way_up)));
         let tip = repository.find_tip(revision)?;
         let commit = repository.find_merge_base(revision, &tip)?;
-        let mut filtered = BTreeSet::new();
-        let files = match repository.read_older_files(Some(&commit), &mut filtered) {
-            // Ask for the tip's files too. If the user fetched only those of the merge base, the
-            // next run would pass without comparing the tip.
-            Err(GitError::MissingFiles(missing)) if missing == commit && tip != commit => {
-                return Err(GitError::MissingFilesBehind { commit, tip });
-            }
-            files => files?,
-        };
         let mut change = Self {
-            files,
             commit,
             tip,
-            commits_behind: 0,
-            newer: FileVersions::new(),
-            gaps: Vec::new(),
-            filtered,
-            repositories: Vec::new(),
-            outdated_submodules: repository.list_outdated_submodules(),
+            repositories: vec![repository.root().to_owned()],
+            ..Self::default()
         };
-        // The user's own edits can be compared without the tip, so report this as not checked
-        // instead of letting a colleague's commit fail the command.
-        if change.tip != change.commit
-            && let Err(error) = change.read_tip(&repository)
-        {
-            change.gaps.push(format!(
-                "the newer commits on {revision} weren't compared: {error}"
-            ));
+        change.reload_files()?;
+        if change.tip != change.commit {
+            change.read_tip(&repository)?;
         }
-        change.repositories.push(repository.root().to_owned());
         Ok(change)
     }
 
-    /// Compares the working tree with the same merge base again. The change must cover a single
-    /// repository.
+    /// Compares the working tree with the merge base. The change must cover a single repository.
     pub(super) fn reload_files(&mut self) -> Result<(), GitError> {
         let repository = GitRepository::new(&self.repositories[0]);
-        self.files = repository.read_older_files(Some(&self.commit), &mut self.filtered)?;
+        self.files = repository.read_older_files(Some(&self.commit), &mut self.unread)?;
         self.outdated_submodules = repository.list_outdated_submodules();
+        self.require_configuration()
+    }
+
+    /// Fails if a partial clone lacks a tree, or a file that may define or configure a stack.
+    /// Whether another file is needed only shows once the stacks have been analyzed.
+    fn require_configuration(&self) -> Result<(), GitError> {
+        let is_needed = |path: &PathBuf| {
+            let name = file_name(path).trim_end_matches(".json");
+            path.is_dir()
+                || CONFIGURATION_ENDINGS.iter().any(|it| name.ends_with(it))
+                || path.iter().any(|it| it == ".github")
+        };
+        if self.unread.unfetched.iter().any(is_needed) {
+            return Err(self.missing_files());
+        }
         Ok(())
+    }
+
+    /// Returns the error for a partial clone that lacks a file which the comparison needs.
+    pub fn missing_files(&self) -> GitError {
+        let Self { commit, tip, .. } = self;
+        let mut command = format!("git diff --stat {commit}");
+        if tip != commit {
+            command += &format!(" && git diff --stat {commit}..{tip}");
+        }
+        GitError::MissingFiles(command)
     }
 
     /// Whether `path` is already known to differ from the merge base and still does, in which case
@@ -167,17 +183,8 @@ impl GitChange {
         let git = &repository.git;
         let range = format!("{}..{}", self.commit, self.tip);
         self.commits_behind = git.count_commits(&[&range])?;
-        let missing = || GitError::MissingFiles(range.clone());
-        let diff = git.read_text(&[
-            "diff-tree",
-            "-z",
-            "-r",
-            "--raw",
-            "--no-renames",
-            &self.commit,
-            &self.tip,
-        ]);
-        let diff = diff.map_err(|failure| repository.explain(failure, &range))?;
+        let command = format!("diff-tree -r {} {}", self.commit, self.tip);
+        let diff = repository.read_diff(&command, &mut self.unread)?;
         let mut newer = FileVersions::new();
         let mut blobs = Vec::new();
         for DiffEntry { name, modes, ids } in parse_diff(&diff) {
@@ -195,11 +202,12 @@ impl GitChange {
             }
         }
         let insert = |blob: &Blob, version| _ = newer.insert(blob.path.clone(), version);
-        git.read_blobs(&blobs, insert)?.ok_or_else(missing)?;
-        self.filtered
-            .extend(repository.remove_filtered(&blobs, &mut newer)?);
+        self.unread
+            .unfetched
+            .extend(git.read_blobs(&blobs, insert)?);
+        (self.unread.filtered).extend(repository.remove_filtered(&blobs, &mut newer)?);
         self.newer = newer;
-        Ok(())
+        self.require_configuration()
     }
 
     /// Adds the change from another repository. `commit` and `tip` keep referring to the first
@@ -209,7 +217,7 @@ impl GitChange {
         self.newer.append(&mut other.newer);
         self.commits_behind += other.commits_behind;
         self.gaps.append(&mut other.gaps);
-        self.filtered.append(&mut other.filtered);
+        self.unread.append(&mut other.unread);
         self.outdated_submodules
             .append(&mut other.outdated_submodules);
         self.repositories.append(&mut other.repositories);
@@ -217,14 +225,14 @@ impl GitChange {
     }
 
     /// Filters `files` down to those in the repositories whose older version Git can't provide:
-    /// ignored files, files in a nested clone, and [`Self::filtered`].
+    /// ignored files, files in a nested clone, and [`UnreadVersions::filtered`].
     pub fn retain_unversioned(&self, files: &mut BTreeSet<PathBuf>) -> Result<(), GitError> {
         for root in &self.repositories {
             let git = Git::new(root);
             let tracked = git.read_text(&["ls-files", "-z", "--recurse-submodules"])?;
             for name in tracked.split_terminator('\0') {
                 let path = git.directory().join(name);
-                if !self.filtered.contains(&path) {
+                if !self.unread.filtered.contains(&path) {
                     files.remove(&path);
                 }
             }
@@ -325,12 +333,12 @@ impl GitRepository {
     }
 
     /// Reads the version at `commit` of each file that differs from the working tree. If `commit`
-    /// is `None`, every file is treated as new. Changed files that can't be read without a Git
-    /// filter are added to `filtered` instead.
+    /// is `None`, every file is treated as new. Changed files that can't be read are added
+    /// to `unread` instead.
     fn read_older_files(
         &self,
         commit: Option<&str>,
-        filtered: &mut BTreeSet<PathBuf>,
+        unread: &mut UnreadVersions,
     ) -> Result<FileVersions, GitError> {
         let mut files = BTreeMap::new();
         let mut listing = vec!["ls-files", "-z", "--others", "--exclude-standard"];
@@ -345,7 +353,10 @@ impl GitRepository {
             return Ok(files);
         };
         let index = self.git.read_text(&["ls-files", "-z", "-v", "--stage"])?;
-        let diff = self.read_diff(commit)?;
+        // Unlike `git diff`, `diff-index` doesn't write to the index. Dirty submodules are ignored
+        // because looking for edits in them would run their filters.
+        let command = format!("diff-index --ignore-submodules=dirty {commit}");
+        let diff = self.read_diff(&command, unread)?;
         let mut unwatched = self.list_undiffed_entries(&index);
         let mut blobs = Vec::new();
         for DiffEntry { name, modes, ids } in parse_diff(&diff) {
@@ -357,9 +368,9 @@ impl GitRepository {
                     files.insert(path, FileVersion::Missing);
                 }
                 (SUBMODULE_MODE, _) => {
-                    files.extend(self.read_submodule(name, Some(ids.old), filtered)?)
+                    files.extend(self.read_submodule(name, Some(ids.old), unread)?)
                 }
-                (_, SUBMODULE_MODE) => files.extend(self.read_submodule(name, None, filtered)?),
+                (_, SUBMODULE_MODE) => files.extend(self.read_submodule(name, None, unread)?),
                 (ABSENT_MODE, _) => _ = files.insert(path, FileVersion::Missing),
                 // The file is excluded by a sparse checkout, not deleted.
                 (_, mode) if mode != ABSENT_MODE && path.symlink_metadata().is_err() => {}
@@ -370,11 +381,10 @@ impl GitRepository {
             match entry {
                 UndiffedEntry::File(blob) => blobs.push(blob),
                 UndiffedEntry::Submodule => {
-                    files.extend(self.read_submodule(name, Some("HEAD"), filtered)?)
+                    files.extend(self.read_submodule(name, Some("HEAD"), unread)?)
                 }
             }
         }
-        let missing = || GitError::MissingFiles(commit.to_owned());
         let insert = |blob: &Blob, version| {
             if is_on_disk(&blob.path, &version) {
                 files.remove(&blob.path);
@@ -382,8 +392,10 @@ impl GitRepository {
                 files.insert(blob.path.clone(), version);
             }
         };
-        self.git.read_blobs(&blobs, insert)?.ok_or_else(missing)?;
-        filtered.extend(self.remove_filtered(&blobs, &mut files)?);
+        let missing = self.git.read_blobs(&blobs, insert)?;
+        (unread.filtered).extend(self.remove_filtered(&blobs, &mut files)?);
+        unread.filtered.extend(missing.clone());
+        unread.unfetched.extend(missing);
         Ok(files)
     }
 
@@ -416,23 +428,18 @@ impl GitRepository {
         Ok(changed)
     }
 
-    fn read_diff(&self, commit: &str) -> Result<String, GitError> {
-        // Unlike `git diff`, `diff-index` doesn't write to the index. Dirty submodules are ignored
-        // because looking for edits in them would run their filters.
-        let options = "diff-index -z --raw --no-renames --ignore-submodules=dirty";
-        let arguments: Vec<_> = options.split(' ').chain([commit, "--"]).collect();
+    /// Runs a diff command, whose arguments are separated by spaces. If it fails in a partial clone,
+    /// the cause is taken to be a tree that hasn't been downloaded.
+    fn read_diff(&self, command: &str, unread: &mut UnreadVersions) -> Result<String, GitError> {
+        let options = ["-z", "--raw", "--no-renames", "--"];
+        let arguments: Vec<_> = command.split(' ').chain(options).collect();
         let diff = self.git.without_filters()?.read_text(&arguments);
-        diff.map_err(|failure| self.explain(failure, commit))
-    }
-
-    /// Converts a failed diff into an error. In a partial clone, the cause is taken to be missing
-    /// objects, which Git tried to download but wasn't allowed to.
-    fn explain(&self, failure: GitFailure, commits: &str) -> GitError {
         let find_filter = ["config", "--get-regexp", r"^remote\..*\.promisor$"];
-        match self.git.read_text(&find_filter) {
-            Ok(_) => GitError::MissingFiles(commits.to_owned()),
-            Err(_) => failure.into(),
+        if diff.is_err() && self.git.read_text(&find_filter).is_ok() {
+            unread.unfetched.insert(self.root().to_owned());
+            return Ok(String::new());
         }
+        Ok(diff?)
     }
 
     /// Finds the entries whose edits don't show up in the diff, keyed by name. `index` is the
@@ -483,7 +490,7 @@ impl GitRepository {
         &self,
         name: &str,
         commit: Option<&str>,
-        filtered: &mut BTreeSet<PathBuf>,
+        unread: &mut UnreadVersions,
     ) -> Result<FileVersions, GitError> {
         let submodule = Self::new(&normalize(&self.root().join(name)));
         match commit {
@@ -494,7 +501,7 @@ impl GitRepository {
                     commit: commit.to_owned(),
                 })
             }
-            _ => submodule.read_older_files(commit, filtered),
+            _ => submodule.read_older_files(commit, unread),
         }
     }
 }

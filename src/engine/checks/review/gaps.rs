@@ -30,7 +30,7 @@ impl ComparisonGap {
     }
 
     /// Lists the gaps in a comparison of `snapshot` with `older`. `filtered` holds the files that
-    /// may have changed, but whose old contents can only be restored by running a Git filter.
+    /// may have changed, but whose old contents Git can't provide.
     pub(super) fn list(
         older: &OlderSnapshot,
         snapshot: &Snapshot,
@@ -46,8 +46,8 @@ impl ComparisonGap {
         let download = |revision: &str| Command::download(["--since", revision]);
         for (_, names) in name_used_files(snapshot, snapshot, filtered) {
             let gap = format!(
-                "Git stores {names} through a filter, so edits there are only compared with \
-                 state, not with the base"
+                "Git stores {names} through a filter or hasn't downloaded the base's version, so \
+                 edits there are only compared with state"
             );
             add(gap.into(), true);
         }

@@ -63,7 +63,7 @@ impl ReviewJob {
         let filtered: BTreeSet<_> = self
             .bases
             .iter()
-            .flat_map(|(_, it)| it.change.filtered.clone())
+            .flat_map(|(_, it)| &it.change.unread.filtered | &it.change.unread.unfetched)
             .collect();
         let own = runner.by_file().clone();
         let needs_proof = own.all().any(Finding::needs_review);

@@ -395,12 +395,43 @@ fn partial_clone_finds_a_consumer_on_main_after_the_suggested_fetch() {
     origin.commit();
     let repository = git::clone(&origin, "--filter=blob:none --branch=change");
     repository.write("a/main.tf", "\n");
-    // The clone lacks the files of stack `b`, so the check passes, but it prints a Git command that
-    // fetches them.
+    // The clone lacks the files of stack `b`, so the check prints a Git command that fetches them.
     let report = check(&repository, "--quiet");
-    assert_eq!(report.code, Some(0));
+    assert_eq!(report.code, Some(2));
     bases::follow_advice(&repository, &report.err);
     assert_eq!(check(&repository, "--quiet").code, Some(1));
+}
+
+#[test]
+fn partial_clone_only_has_to_fetch_files_that_a_stack_uses() {
+    let named_by_file = TOPIC.replace(r#"= "sales""#, r#"= file("name.txt")"#);
+    // Each case is a file, the branch that edits it, and the exit codes before and after a fetch.
+    for (file, branch, before, after) in [
+        ("README.md", "change", 0, 0),
+        ("README.md", "main", 0, 0),
+        ("a/src/handler.py", "change", 0, 0),
+        ("a/name.txt", "change", 2, 1),
+        ("a/name.txt", "main", 2, 0),
+    ] {
+        let origin = Repository::new(&[("a", &named_by_file), ("b", TOPIC_LOOKUP)]);
+        origin.git("config uploadpack.allowFilter true");
+        origin.write(file, "old");
+        origin.write("a/name.txt", "sales");
+        origin.commit();
+        origin.git("branch change");
+        origin.git(&format!("checkout {branch}"));
+        origin.write(file, "new");
+        origin.commit();
+        let repository = git::clone(&origin, "--filter=blob:none --branch=change");
+        let report = check(&repository, "--quiet");
+        assert_eq!(report.code, Some(before), "{file} on {branch}: {report:?}");
+        if before == 2 {
+            bases::follow_advice(&repository, &report.err);
+        }
+        assert_eq!(check(&repository, "--quiet").code, Some(after), "{file}");
+        let affected = repository.run("affected --since=origin/main").out;
+        assert_eq!(affected == "a\n", branch == "change" && file != "README.md");
+    }
 }
 
 #[test]
