@@ -1,9 +1,11 @@
 //! The `affected` command, which lists the stacks that a set of changed files may affect, so that
 //! CI only has to plan those.
 //!
-//! The files come from the command line or from Git (`--since`), and a stack is listed if it uses
-//! any of them. `--dependents` adds the stacks directly downstream, and `--order` groups the result
-//! into waves of stacks that can be applied in parallel.
+//! The files come from the command line or from Git (`--since`), and a stack is listed if it may
+//! use any of them. `--dependents` adds the stacks directly downstream, and `--order` groups
+//! the result into waves of stacks that can be applied in parallel.
+
+mod possible_readers;
 
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,7 +17,7 @@ use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_base::files::resolve_directories;
 use gantrycd_base::text::{capitalize, describe_stack, escape_control_characters};
 use gantrycd_claims::links_to_stack;
-use gantrycd_inputs::project::{StackId, StackInput};
+use gantrycd_inputs::project::{StackId, StackInput, is_module_file};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_inputs::state::merge_objects;
 use gantrycd_views::report::ApplyOrder;
@@ -28,6 +30,7 @@ use super::OutputFormat;
 use super::plans::PlanOptions;
 use super::refresh::DirectoryArgs;
 use super::since::RevisionLookup;
+use possible_readers::find_possible_readers;
 
 /// Arguments of `affected`.
 #[derive(clap::Args)]
@@ -70,11 +73,11 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     let snapshot = loaded.snapshot.clone();
     let mut before = None;
     if let Some(since) = since {
-        let change = since.finish(&loaded.workspace)?;
+        let change = since.finish(&loaded)?;
         let older = change.analyze_older(&mut loaded);
         deleted.extend(older.revision.deleted_stacks().map(StackId::name));
         files.extend(change.git.files.into_keys());
-        files.extend(change.git.filtered);
+        files.extend(change.git.unread.filtered);
         before = Some(older);
     }
     if files.iter().any(|path| path.is_dir()) {
@@ -101,7 +104,13 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
     let unused: Vec<_> = unused
         .map(|(path, kind)| (snapshot.relative(path), kind))
         .collect();
-    let edited: BTreeSet<_> = uses.iter().map(|(stack, _)| stack.id).collect();
+    // We know exactly which stacks read configuration, or a file that is passed to some of them.
+    let is_accounted_for = |path: &&PathBuf| {
+        is_module_file(path) || used.contains(path) && outside.iter().any(|it| it.0 == *path)
+    };
+    let others: Vec<_> = files.iter().filter(|it| !is_accounted_for(it)).collect();
+    let mut edited = find_possible_readers(&snapshot, &others);
+    edited.extend(uses.iter().map(|(stack, _)| stack.id));
     let mut listed = edited.clone();
     if arguments.dependents {
         // Search both revisions. Without state, references to a deleted block can only be found in

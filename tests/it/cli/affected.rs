@@ -71,15 +71,16 @@ fn a_stack_is_affected_by_its_configuration_and_the_files_it_reads() {
         ("modules/queue/main.tf", both_api_stacks),
         ("modules/deleted/main.tf", both_api_stacks),
         ("modules/queue/orders.json", both_api_stacks),
-        // The module reads neither this template nor its own examples.
-        (
-            "modules/queue/other.json modules/queue/examples/main.tf",
-            "",
-        ),
+        // A provider may read any file below a module or stack, such as a function's code.
+        ("modules/queue/src/handler.py", both_api_stacks),
+        ("web/chart/templates/job.yaml", "web\n"),
+        ("web/chart", "web\n"),
+        // The module's examples are modules of their own.
+        ("modules/queue/examples/main.tf", ""),
         ("api/prod.tfvars web/deleted.tf", "api@prod\nweb\n"),
         ("api/dev.tfbackend", "api@dev\n"),
-        // No stack reads these: they match no environment, glob or partly known path.
-        ("api/other.tfvars web/README.md site/a.css texts/a.sh", ""),
+        // These are in no stack's directory, and match no glob or partly known path.
+        ("README.md modules/README.md texts/a.sh", ""),
         // `web` doesn't declare its variable files, so it may use any that are below it.
         ("web/env/prod.tfvars", "web\n"),
         ("web/.terraform.lock.hcl", "web\n"),
@@ -95,6 +96,43 @@ fn a_stack_is_affected_by_its_configuration_and_the_files_it_reads() {
             .collect();
         let listed = run(workspace.root(), &arguments);
         assert_eq!((listed.code, &*listed.out), (Some(0), expected), "{files}");
+    }
+}
+
+#[test]
+fn a_file_only_affects_the_nearest_stack_above_it() {
+    let workspace = Example::empty();
+    workspace.write("outer/main.tf", WEB);
+    workspace.write("outer/inner/main.tf", WEB);
+    workspace.write(
+        "unit/terragrunt.hcl",
+        r#"terraform { source = "tfr:///a/b/c" }"#,
+    );
+    for (file, expected) in [
+        ("outer/src/handler.py", "outer\n"),
+        ("outer/inner/src/handler.py", "outer/inner\n"),
+        ("unit/src/handler.py", "unit\n"),
+    ] {
+        assert_eq!(run(workspace.root(), &["affected", file]).out, expected);
+    }
+}
+
+#[test]
+fn a_file_affects_a_stack_that_names_its_directory() {
+    for (path, expected) in [
+        ("${path.module}/../../functions/api", "live/a\n"),
+        ("${path.root}/../../functions/api/", "live/a\n"),
+        ("../../functions/api/handler.py", "live/a\n"),
+        ("${path.module}/../../functions/${var.name}", "live/a\n"),
+        ("${path.module}/../../functions/api-v2", ""),
+        ("${path.module}/../functions/api", ""),
+        ("../../${var.name}", ""),
+    ] {
+        let workspace = Example::empty();
+        let archive = format!("data \"archive_file\" \"a\" {{ source_dir = \"{path}\" }}\n");
+        workspace.write("live/a/main.tf", WEB.to_owned() + &archive);
+        let listed = run(workspace.root(), &["affected", "functions/api/handler.py"]);
+        assert_eq!(listed.out, expected, "{path}");
     }
 }
 

@@ -192,7 +192,7 @@ fn affected_warns_about_configuration_files_that_no_stack_uses() {
         // missing.
         ("env/prod.tfvars", "", "var_files ="),
         ("env/deleted.tfvars.json", "", "var_files ="),
-        ("app/prod.conf", "", "backend_files ="),
+        ("app/prod.conf", "app\n", "backend_files ="),
         ("env/deleted.tfbackend", "", "backend_files ="),
         ("env/deleted/backend.hcl", "", "backend_files ="),
         ("live/root.hcl", "", "Terragrunt"),
@@ -202,7 +202,7 @@ fn affected_warns_about_configuration_files_that_no_stack_uses() {
         ("modules/queue/main.tf", "app\n", ""),
         // These aren't deployed configuration, so there is nothing to warn about.
         ("README.md", "", ""),
-        ("app/tests/a.tftest.hcl", "", ""),
+        ("app/tests/a.tftest.hcl", "app\n", ""),
         ("docs/site.yaml", "", ""),
     ] {
         let done = run(workspace.root(), &["affected", file]);

@@ -84,8 +84,8 @@ fn affected_lists_the_units_that_read_or_copy_a_file() {
         ("modules/q/main.tf", "dev/q prod/q"),
         ("modules/q/deleted.auto.tfvars", "dev/q prod/q"),
         ("modules/q/policy.json", "dev/q prod/q"),
-        // No unit reads these files.
-        ("dev/q/README.md", ""),
+        ("dev/q/src/handler.py", "dev/q"),
+        // No unit reads this file.
         ("dev/other.hcl", ""),
     ] {
         let listed = run(workspace.root(), &["affected", file]);
