@@ -8,8 +8,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use gantrycd_base::files;
-use gantrycd_base::files::canonical_path;
+use gantrycd_base::files::{self, FileBoundary, Overlay, canonical_path};
 use gantrycd_base::text::{Source, count_noun};
 use gantrycd_fetch::write_private;
 use gantrycd_github_sync::api::{GithubClient, GithubConnection};
@@ -100,8 +99,10 @@ impl<'a> Checkout<'a> {
             [false, false] => return Ok(None),
         };
         let file = SettingsFile::read(&self.parse_file(path)?.into());
+        let boundary = FileBoundary::new(&self.root, None);
+        let may_quote = boundary.contains(&self.root.join(path), &Overlay::default());
         for problem in &file.problems {
-            print_rendered(&(problem_text(&file, problem) + "\n\n"));
+            print_rendered(&(problem_text(&file, problem, may_quote) + "\n\n"));
         }
         match file.problems.len() {
             0 => Ok(Some(file)),

@@ -179,8 +179,12 @@ pub(super) fn change_line(change: &SettingChange) -> String {
     }
 }
 
-/// Renders an error in the settings file with a source snippet.
-pub(super) fn problem_text(file: &SettingsFile, problem: &SettingsProblem) -> String {
+/// Renders an error in the settings file, with a source snippet if `may_quote` is set.
+pub(super) fn problem_text(
+    file: &SettingsFile,
+    problem: &SettingsProblem,
+    may_quote: bool,
+) -> String {
     let first = problem
         .first_declaration
         .map(|span| AnnotationKind::Context.span(span.range()));
@@ -189,7 +193,7 @@ pub(super) fn problem_text(file: &SettingsFile, problem: &SettingsProblem) -> St
         .annotations(first.map(|first| first.label("first declared here")));
     Renderer::styled().render(&[Level::ERROR
         .primary_title(escape_control_characters(&rejection_message(problem)))
-        .element(snippet)])
+        .elements(may_quote.then_some(snippet))])
 }
 
 fn snippet(settings: &SettingsFile) -> Snippet<'_, Annotation<'_>> {

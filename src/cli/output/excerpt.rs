@@ -8,9 +8,10 @@ use std::path::Path;
 
 use compact_str::CompactString;
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::files::file_name;
+use gantrycd_base::files::{FileBoundary, Overlay, file_name};
 use gantrycd_base::text::Span;
 use gantrycd_inputs::config::is_variables_file;
+use gantrycd_inputs::github::paths::find_repository_root;
 use gantrycd_language::eval::Location;
 use memchr::{memchr, memrchr};
 
@@ -46,11 +47,16 @@ impl Excerpt {
 
 /// Whether the source at `location` is code that is safe to print. Values may be secrets, so
 /// variable files, backend files, Terragrunt's `inputs` and files read by functions aren't quoted.
+/// Nor is a file outside the repository, which a pull request can reach with a symbolic link.
 pub(super) fn may_quote(snapshot: &Snapshot, location: &Location) -> bool {
     let path = &*location.path;
     let Some(file) = snapshot.file(path) else {
         return false;
     };
+    let boundary = FileBoundary::new(&snapshot.root, find_repository_root(&snapshot.root));
+    if !boundary.contains(path, &Overlay::default()) {
+        return false;
+    }
     // In a file with a syntax error, any line could be part of `inputs`.
     let is_broken = !file.syntax_errors().is_empty();
     if snapshot.is_terragrunt_file(path)

@@ -103,11 +103,14 @@ fn read_only_commands_never_run_programs_use_the_network_or_change_files() {
 }
 
 #[test]
-fn finding_can_quote_a_symlinked_file_but_not_the_process_environment() {
+fn findings_quote_no_file_outside_the_repository_nor_the_process_environment() {
     let (workspace, outside) = (two_stacks(), Example::empty());
-    // The bracket causes a syntax error, which quotes the line. This is a documented limitation.
+    // The bracket causes a syntax error, which would quote the line.
     outside.write("private", "[content of a private file\n");
     symlink(outside.path("private"), workspace.path("a/private.tf")).unwrap();
+    // A CI checkout may keep its access token here.
+    workspace.write(".git/config", "[content of a private file\n");
+    symlink("../.git/config", workspace.path("a/config.tf")).unwrap();
     // The environment must not be read, either as a `.tf` file or through `file()`.
     symlink("/proc/self/environ", workspace.path("b/environment.tf")).unwrap();
     symlink("/proc/self/environ", workspace.path("b/environment")).unwrap();
@@ -127,7 +130,11 @@ fn finding_can_quote_a_symlinked_file_but_not_the_process_environment() {
         .output()
         .unwrap();
     let output = String::from_utf8_lossy(&[result.stdout, result.stderr].concat()).into_owned();
-    assert!(output.contains("content of a private file"), "{output}");
+    assert!(
+        output.contains("a/private.tf:1") && output.contains("a/config.tf:1"),
+        "{output}"
+    );
+    assert!(!output.contains("content of a private file"), "{output}");
     assert!(!output.contains("not-a-real-secret"), "{output}");
 }
 
