@@ -94,9 +94,13 @@ pub(super) fn summarize(stderr: &str, secrets: &[String]) -> String {
 }
 
 /// Splits output into single-line paragraphs, removing box-drawing characters, colors and warnings.
+/// Quoted source lines are removed too, because they may come from a backend file.
 fn paragraphs(stderr: &str) -> Vec<String> {
     static COLOR: LazyLock<Regex> = LazyLock::new(|| regex(r"\x1b\[[0-9;?]*[A-Za-z]"));
+    static SOURCE_LINES: LazyLock<Regex> =
+        LazyLock::new(|| regex(r"(?m)(^[│ ]+\d+: .*\n)+([│ ]*\r?\n)?"));
     let plain_text = COLOR.replace_all(stderr, "");
+    let plain_text = SOURCE_LINES.replace_all(&plain_text, "");
     let mut paragraphs = vec![String::new()];
     let mut is_warning = false;
     for line in plain_text.lines() {
@@ -282,6 +286,13 @@ mod tests {
         assert_eq!(
             summarize("\nworkspaces not supported\n", &[]),
             "workspaces not supported"
+        );
+        assert_eq!(
+            summarize(
+                "Error: Invalid\n\n  on x line 1:\n   1: abc=\n\nExpected more.\n",
+                &[]
+            ),
+            "Error: Invalid on x line 1: Expected more."
         );
         assert_eq!(summarize("", &[]), "");
         assert_eq!(
