@@ -4,7 +4,7 @@
 //! This lets us fetch state without initializing the stack's own directory or installing its
 //! modules and providers. The copy keeps the `backend`, `cloud` and `encryption` blocks and the
 //! `-backend-config` options, with relative file paths made absolute. A backend that uses variables
-//! or local values is written with their values instead.
+//! or local values is written with their values instead, including credentials from `TF_VAR_NAME`.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -103,9 +103,13 @@ pub fn copy_backend(snapshot: &Snapshot, stack: &StackInput) -> Option<Vec<Copie
     }
     if is_computed {
         let backend = stack.backend.as_deref().filter(|it| it.is_complete)?;
-        let arguments = backend.arguments.iter().map(|(name, value)| {
-            let value = with_absolute_paths(&stack.directory, name, value.clone()?);
-            Some((name.to_string(), value))
+        let mut arguments = backend.arguments.clone();
+        for (name, value) in stack.backend_arguments_from_environment() {
+            arguments.insert(name, Some(value));
+        }
+        let arguments = arguments.into_iter().map(|(name, value)| {
+            let value = with_absolute_paths(&stack.directory, &name, value?);
+            Some((name.into(), value))
         });
         files.push(write_backend(
             &backend.kind,

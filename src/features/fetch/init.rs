@@ -30,8 +30,8 @@ use super::unit_backend::copy_unit_backend;
 /// state, `cloud` a workspace, and `pg` its tables.
 const READ_ONLY_BACKENDS: &[&str] = &["s3", "http"];
 
-pub(super) const SET_VARIABLES: &str =
-    "set the variables that its backend uses with `variables` or `var_files` in gantrycd.hcl";
+pub(super) const SET_VARIABLES: &str = "set the variables that its backend uses: credentials with \
+    `TF_VAR_NAME`, and others with `variables` or `var_files` in gantrycd.hcl";
 
 /// The file that records a directory's selected Terraform workspace.
 const SELECTION_FILE: &str = ".terraform/environment";

@@ -38,8 +38,8 @@ pub(super) fn refuse_overridden_address(
     let other = other.map_or("unknown".to_owned(), |it| it.describe(&snapshot.root));
     let message = format!(
         "its configuration stores state at {}, but with {} from your environment the location is \
-         {other}: remove that value from your environment, or also set it in {WORKSPACE_FILE} with \
-         `variables` or `backend_config`",
+         {other}: remove that value from your environment, or, unless it is secret, also set it in \
+         {WORKSPACE_FILE} with `variables` or `backend_config`",
         own.describe(&snapshot.root),
         join_names(variables.iter(), " and "),
     );

@@ -19,7 +19,6 @@ use gantrycd_inputs::state::{self, ReadError, SourceVersion, State};
 use tokio::sync::{OnceCell, Semaphore};
 use tokio::time::Instant;
 
-use super::backend_copy::has_computed_backend;
 use super::command::{StdoutReader, ToolCall, ToolCommand, ToolExit, run_tool};
 use super::deleted_workspaces::accept_deletion;
 use super::direct::{
@@ -39,6 +38,9 @@ use super::workspaces::{
     workspace_variable,
 };
 use super::{CancelToken, tool_errors};
+
+/// OpenTofu's errors if a variable in a `backend` or `encryption` block has no value.
+const NO_VALUE: [&str; 2] = ["Unable to compute static value", "Failed to request input"];
 
 /// The maximum size of the output of `workspace list`.
 const MAX_LIST_BYTES: u64 = 4 * 1024 * 1024;
@@ -621,21 +623,8 @@ pub(super) async fn run_stack_tool<T: Send + 'static>(
             failure.message = not_initialized_message(context, target, tool);
             Err(failure.into())
         }
-        Err(FetchOutcome::Failed(mut failure)) if lacks_variables(target, &failure) => {
-            failure.message = format!("its backend can't be evaluated: {SET_VARIABLES}");
-            Err(failure.into())
-        }
         Err(outcome) => Err(outcome),
     }
-}
-
-/// Whether Terraform or OpenTofu presumably failed because it had no value for a variable in the
-/// backend block.
-fn lacks_variables(target: &FetchTarget, failure: &FetchFailure) -> bool {
-    let backend = target.stack.backend.as_ref();
-    failure.kind == FailureKind::Failed
-        && has_computed_backend(&target.stack)
-        && backend.is_some_and(|it| it.has_unknown_arguments())
 }
 
 /// Runs `program` for a stack and parses its standard output with `read`. Failures are classified
@@ -672,6 +661,9 @@ pub(super) async fn run_program<T: Send + 'static>(
             };
             let message = match kind {
                 FailureKind::NoCredentials => "no credentials".to_owned(),
+                _ if NO_VALUE.iter().any(|it| output.stderr.contains(it)) => {
+                    format!("a value is missing, so {SET_VARIABLES}")
+                }
                 _ => format!("`{name}` failed ({status})"),
             };
             (kind, message)

@@ -13,7 +13,6 @@ use std::time::SystemTime;
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::secrets::is_secret_name;
 use gantrycd_base::text::{describe_stack, quote, shell_word};
-use gantrycd_inputs::config::BackendConfig;
 use gantrycd_inputs::project::{
     DEFAULT_WORKSPACE, StackOrigin, WorkspaceScheme, is_editable, normalize, relative,
 };
@@ -356,7 +355,6 @@ pub(super) fn unknown_stack(snapshot: &Snapshot, name: &str) -> TargetError {
 }
 
 fn target(stack: &Arc<LazyStack>) -> FetchTarget {
-    let backend = stack.backend.as_deref();
     FetchTarget {
         name: stack.name.clone(),
         directory: stack.directory.clone(),
@@ -372,7 +370,7 @@ fn target(stack: &Arc<LazyStack>) -> FetchTarget {
         stack: stack.clone(),
         temporary: None,
         tool: None,
-        secrets: backend.map(backend_secrets).unwrap_or_default(),
+        secrets: backend_secrets(stack),
         note: None,
     }
 }
@@ -406,13 +404,15 @@ pub fn is_config_newer(snapshot: &Snapshot, stack: &LazyStack) -> bool {
 }
 
 /// Returns the values of secret backend arguments, such as `password`.
-fn backend_secrets(backend: &BackendConfig) -> Vec<String> {
-    backend
-        .arguments
-        .keys()
-        .filter(|name| is_secret_name(name))
-        .filter_map(|name| Some(backend.text(name)?.to_owned()))
-        .filter(|value| value.len() >= tool_errors::MIN_SECRET_LENGTH)
+fn backend_secrets(stack: &LazyStack) -> Vec<String> {
+    let written = stack.backend.iter().flat_map(|it| it.arguments.clone());
+    let known = written.filter_map(|(name, value)| Some((name, value?)));
+    (known.chain(stack.backend_arguments_from_environment()))
+        .filter_map(|(name, value)| Some((name, value.as_str()?.to_owned())))
+        .filter(|(name, value)| {
+            is_secret_name(name) && value.len() >= tool_errors::MIN_SECRET_LENGTH
+        })
+        .map(|(_, value)| value)
         .collect()
 }
 

@@ -7,7 +7,7 @@
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{StateBucket, isolated_command, state};
 use gantrycd_support::programs::{Tool, with_each_tool};
-use gantrycd_support::states::StateServer;
+use gantrycd_support::states::{SECRET, StateServer};
 use indoc::{formatdoc, indoc};
 
 use crate::refresh::real::push;
@@ -276,5 +276,35 @@ fn backend_edit_since_tofu_init_blocks_refresh_only_if_it_changes_the_state_loca
                 "{message}"
             );
         }
+    }
+}
+
+#[test]
+#[ignore = "needs OpenTofu"]
+fn backend_password_comes_from_the_environment_in_a_fresh_clone() {
+    let tool = Tool::OpenTofu;
+    let server = start_server(tool);
+    let address = server.address("a");
+    // The backend's own password overrides the one that `refresh` puts in `TF_HTTP_PASSWORD`.
+    for (password, declarations) in [
+        ("var.token", r#"variable "token" {}"#),
+        ("var.token", r#"variable "token" { default = "changeme" }"#),
+        ("var.token", r#"variable "token" { sensitive = true }"#),
+        (
+            "local.token",
+            "variable \"token\" {}\nlocals { token = var.token }",
+        ),
+    ] {
+        let clone = Example::empty();
+        let arguments = format!("address = \"{address}\"\npassword = {password}\nretry_max = 0");
+        clone.write("a/main.tf", http_backend(&arguments) + declarations);
+        let fetch = |token| refresh(tool, &clone, "a", &[("TF_VAR_token", token)]).concat();
+        if !declarations.contains("default") {
+            let unset = refresh(tool, &clone, "a", &[]).concat();
+            assert!(unset.contains("`TF_VAR_NAME`"), "{unset}");
+        }
+        let refused = fetch("wrong-password");
+        assert!(refused.contains("no credentials"), "{refused}");
+        assert_eq!(fetch(SECRET), format!("a: {FETCHED}"), "{declarations}");
     }
 }

@@ -183,6 +183,10 @@ fn complete_backend(backend: &BackendConfig, stack: &StackInput) -> DirectResult
         ));
     }
     let mut backend = backend.clone();
+    // Leave the user's values to OpenTofu, so that none is mistaken for the repository's.
+    for (name, _) in stack.backend_arguments_from_environment() {
+        backend.arguments.insert(name, None);
+    }
     // If the stack has its own `-backend-config` options, the directory may have been initialized
     // for a different stack.
     if !stack.has_backend_options()

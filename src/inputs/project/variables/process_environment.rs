@@ -12,10 +12,11 @@ use std::sync::Arc;
 use gantrycd_base::files::{self, file_name};
 use gantrycd_base::text::Source;
 use gantrycd_language::eval::{Value, ValueOrigin, constant};
+use serde_json::Value as Json;
 
-use crate::config::{BackendConfig, ConfigFile, StaticScope, is_variables_file};
+use crate::config::{BackendConfig, ConfigFile, StaticScope, is_backend_secret, is_variables_file};
 use crate::github::workflows::{list_options, option_values, split_commands};
-use crate::project::StackInput;
+use crate::project::{StackInput, locating_arguments};
 
 use super::workflow_inputs::parse_input;
 
@@ -66,6 +67,29 @@ impl StackInput {
         }
         self.add_backend_options(&mut backend, find_file);
         Some((backend, used))
+    }
+
+    /// Returns the arguments of the backend block that get their value from a `TF_VAR_NAME`, such
+    /// as a password. An argument that locates the state is left out unless it holds a credential,
+    /// because the analysis has to know it too.
+    pub fn backend_arguments_from_environment(&self) -> Vec<(Box<str>, Json)> {
+        let evaluated = self.evaluate_in_environment(&[], &mut BTreeSet::new());
+        let Some((evaluated, module)) = evaluated.zip(self.module()) else {
+            return Vec::new();
+        };
+        let input = |name: &str| self.input_variables.input(name);
+        let plain = (module.backend()).map(|it| it.evaluate(&StaticScope::new(module, &input)));
+        let arguments = evaluated.arguments.into_iter();
+        let changed = arguments.filter(|(name, value)| {
+            (plain.as_ref()).is_some_and(|it| it.arguments.get(name) != Some(value))
+        });
+        let known = changed.filter_map(|(name, value)| Some((name, value?)));
+        known
+            .filter(|(name, value)| {
+                !locating_arguments(&evaluated.kind).contains(&&**name)
+                    || is_backend_secret(name, value.as_str().unwrap_or_default())
+            })
+            .collect()
     }
 
     /// Evaluates the backend block with the variables from the environment and from the options in
