@@ -49,7 +49,9 @@ pub enum FileFault {
     #[error("`show -json` format {0} is too new for this version: update gantrycd-ls")]
     NewShowFormat(u64),
     /// The state was encrypted by OpenTofu.
-    #[error("the state is encrypted: use `tofu show -json > …` to write a readable copy")]
+    #[error(
+        "the state is encrypted: pipe `tofu show -json` into `gantrycd-ls import-state STACK -`"
+    )]
     Encrypted,
     /// The file is JSON, but not in any supported format.
     #[error(

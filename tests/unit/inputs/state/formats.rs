@@ -250,7 +250,7 @@ fn sample_state_files_are_read_or_rejected_as_expected() {
         ),
         (
             "encrypted.tfstate",
-            "the state is encrypted: use `tofu show -json > …` to write a readable copy",
+            "the state is encrypted: pipe `tofu show -json` into `gantrycd-ls import-state STACK -`",
         ),
         (
             "git-lfs-pointer.tfstate",
@@ -1008,7 +1008,7 @@ fn unsupported_or_invalid_state_files_have_a_clear_error() {
         ),
         (
             json!({"serial": 1, "lineage": "l", "meta": {}, "encrypted_data": "x", "encryption_version": "v0"}),
-            "the state is encrypted: use `tofu show -json > …` to write a readable copy",
+            "the state is encrypted: pipe `tofu show -json` into `gantrycd-ls import-state STACK -`",
         ),
         // JSON that isn't state, or whose fields have the wrong type.
         (json!({"version": 1}), &not_a_state),
