@@ -7,7 +7,7 @@
 //! `harm` need.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::SystemTime;
 
@@ -327,7 +327,7 @@ impl CoverageSum<'_> {
         for path in &missing.empty_submodules {
             add(GapReason::EmptySubmodule, path);
         }
-        for name in &missing.unread_formats {
+        for name in BTreeSet::from_iter(missing.unread_formats.values()) {
             self.gap(GapReason::UnreadFormat, None).add_cause(name);
         }
         if missing.is_sparse {

@@ -24,6 +24,7 @@ mod state_mocks;
 mod state_readers;
 mod unit_readers;
 mod units;
+mod unread_files;
 mod variables;
 mod workflows;
 
@@ -42,6 +43,7 @@ use cursor::{RenamedSymbol, SymbolHome};
 pub use refusal::RenameRefusal;
 use refusal::{Obstacle, Outcome};
 use selections::{AttributeSelection, SelectionKind};
+use unread_files::check_unread_files;
 
 /// Names that a variable can't have, because `module` blocks reserve them for their own arguments.
 const RESERVED_VARIABLES: [&str; 10] = [
@@ -164,6 +166,7 @@ impl<'a> Renamer<'a> {
     fn rename_module_symbol(&mut self, directory: &'a Path) -> Outcome {
         self.rename_within_modules(directory)?;
         self.check_units()?;
+        check_unread_files(self.index, &self.directories, self.namespace, self.old)?;
         self.note_workflows();
         match self.namespace {
             Namespace::Local | Namespace::Ephemeral(_) => Ok(()),

@@ -46,6 +46,8 @@ pub(super) enum Obstacle {
     SyntaxError,
     #[error("an unreadable file may refer to it")]
     UnreadableFile,
+    #[error("{0} mentions it, and the rename cannot edit that kind of file")]
+    UnreadFormat(Box<str>),
     #[error("its module is not in this workspace")]
     UnreadModule,
     #[error("the name appears in a downloaded module, and the next download would undo the edit")]

@@ -68,8 +68,8 @@ pub struct Listing {
     /// Whether the workspace contains a Terragrunt unit or stack file. If so, `config_files` also
     /// includes every file that may be Terragrunt configuration.
     pub(crate) uses_terragrunt: bool,
-    /// The names of other tools' formats that occur in the workspace but that we can't read.
-    pub(crate) unread_formats: BTreeSet<&'static str>,
+    /// The files in another tool's format that we can't read, each with the format's name.
+    pub(crate) unread_formats: BTreeMap<PathBuf, &'static str>,
     pub(crate) directories: BTreeSet<PathBuf>,
     /// The subset of `directories` that Git ignores.
     pub(crate) ignored_directories: BTreeSet<PathBuf>,
@@ -110,7 +110,8 @@ impl Listing {
             let Some(name) = entry.file_name().to_str() else {
                 continue;
             };
-            (listing.unread_formats).extend(find_unread_format(name, entry.path()));
+            let format = find_unread_format(name, entry.path());
+            (listing.unread_formats).extend(format.map(|it| (entry.path().into(), it)));
             if layout.is_config_path(root, entry.path()) {
                 config_files.push(listing.add_config_file(root, entry));
             } else if name == ".terraform.lock.hcl" {

@@ -5,7 +5,7 @@
 //! Any of these can hide whole stacks, so the user needs to know that they weren't checked. Git's
 //! metadata is read directly, without running `git`.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -97,8 +97,8 @@ pub struct MissingContent {
     pub empty_submodules: Vec<PathBuf>,
     /// Whether a sparse checkout may omit directories of the workspace.
     pub is_sparse: bool,
-    /// The names of the unsupported formats found in the workspace, such as Terraform Stacks.
-    pub unread_formats: BTreeSet<&'static str>,
+    /// The files in an unsupported format, each with the format's name, such as Terraform Stacks.
+    pub unread_formats: BTreeMap<PathBuf, &'static str>,
 }
 
 impl Workspace {

@@ -129,3 +129,51 @@ fn variable_of_a_symlinked_module_is_renamed_in_calls_but_refused_if_terragrunt_
     let refusal = rename(unit).unwrap_err().to_string();
     assert!(refusal.contains("a file shared with `linked/m`"));
 }
+
+#[test]
+fn rename_is_refused_if_a_query_file_or_stacks_component_may_use_the_name() {
+    let module = |name: &str| {
+        formatdoc! {r#"
+            #- a/main.tf
+            module "m" {{ source = "../m" }}
+            #- m/main.tf
+            variable "{name}" {{ default = 1 }}
+        "#}
+    };
+    let query = |directory: &str| {
+        formatdoc! {r#"
+            #- {directory}/search.tfquery.hcl
+            list "aws_vpc" "all" {{ limit = var.old }}
+        "#}
+    };
+    let component = |directory: &str| {
+        formatdoc! {r#"
+            #- stack/main.tfcomponent.hcl
+            component "c" {{
+              source = "../{directory}"
+              inputs = {{ old = 1 }}
+            }}
+        "#}
+    };
+    for (same_module, other_module) in [(query("m"), query("a")), (component("m"), component("a"))]
+    {
+        check_refusal(
+            "cannot edit that kind of file",
+            &(module("$0old") + &same_module),
+        );
+        check(&(module("«old»") + &other_module));
+    }
+}
+
+#[test]
+fn output_rename_is_refused_if_the_query_file_of_a_caller_reads_it() {
+    let text = indoc! {r#"
+        #- a/main.tf
+        module "m" { source = "../m" }
+        #- a/search.tfquery.hcl
+        list "aws_vpc" "all" { limit = module.m.old }
+        #- m/main.tf
+        output "$0old" { value = 1 }
+    "#};
+    check_refusal("cannot edit that kind of file", text);
+}
