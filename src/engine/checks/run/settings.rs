@@ -15,7 +15,7 @@ use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::StackDefinition;
 use gantrycd_inputs::settings::{Settings, SeveritySetting, StateSettings};
 
-use crate::model::{Check, Finding, Severity};
+use crate::model::{Check, Finding, Severity, codes};
 use crate::rules::{ALL, CHECK_CODES};
 
 /// The root and settings of each repository in a workspace, with the editor's settings applied on
@@ -129,15 +129,17 @@ fn severity_setting(settings: &Settings, code: &str) -> Option<SeveritySetting> 
     settings.check(code)?.severity
 }
 
-/// Applies the severity configured for a finding's check. If the finding is tentative or already
-/// below the check's default severity, the setting can lower its severity but not raise it.
+/// Applies the severity configured for a finding's check. If the finding is tentative, or doubt has
+/// put it below the check's default severity, the setting can lower it but not raise it.
 pub(super) fn apply_severity(settings: &MergedSettings, finding: &mut Finding) {
     let severity = settings.severity(finding).and_then(Severity::from_setting);
     let (Some(severity), Some(check)) = (severity, Check::by_code(finding.code)) else {
         return;
     };
     finding.has_custom_severity = true;
-    finding.severity = if finding.is_tentative || finding.severity < check.severity {
+    // A loss that is only a note is minor, such as a queue's messages, rather than doubtful.
+    let is_doubtful = finding.severity < check.severity && check.code != codes::DATA_LOSS;
+    finding.severity = if finding.is_tentative || is_doubtful {
         finding.severity.min(severity)
     } else {
         severity

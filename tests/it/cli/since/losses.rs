@@ -113,6 +113,19 @@ fn configured_severity_turns_a_loss_back_into_a_note() {
 }
 
 #[test]
+fn configured_severity_also_applies_to_a_minor_loss() {
+    let queue = r#"resource "aws_sqs_queue" "jobs" { name = "jobs" }"#;
+    let repository = Repository::new(&[("a", queue)]);
+    repository.write("a/main.tf", "\n");
+    assert_eq!(
+        repository.findings("--since=HEAD"),
+        ["information data-loss a"]
+    );
+    repository.write("gantrycd.hcl", "checks { data-loss = \"warning\" }\n");
+    assert_eq!(repository.findings("--since=HEAD"), LOSS);
+}
+
+#[test]
 fn every_format_with_messages_says_how_to_accept_a_loss() {
     for new in ["", &TABLE.replace("\"id\"", "\"day\"")] {
         let repository = with_applied_table(TABLE);

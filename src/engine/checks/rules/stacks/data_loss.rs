@@ -4,7 +4,8 @@
 //! This matters even with only one stack.
 //!
 //! If you intend the loss, [accept it with a comment](../guide/reports.md#accept-a-loss). Losing
-//! something that is easier to replace, such as a queue's messages or an IP address, is only a note.
+//! something that is easier to replace, such as a queue's messages or an IP address, is only a note
+//! unless you set this check's severity.
 //!
 //! # Example
 //!
