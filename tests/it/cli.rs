@@ -17,6 +17,7 @@ mod affected;
 mod cache;
 mod cases;
 mod cause_sites;
+mod check_pages;
 mod conflicts;
 mod coverage;
 mod explain;

@@ -6,6 +6,8 @@
 //! # Example
 //!
 //! ```hcl
+//! #- network/subnets.tf
+//! resource "aws_subnet" "private" {}
 //! #- network/main.tf (UTF-16)
 //! resource "aws_vpc" "main" {}
 //! ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ unreadable-file: save it as UTF-8
@@ -13,8 +15,8 @@
 //!
 //! # Fixed
 //!
-//! If an unreadable directory has no stacks, add it to `exclude` in `gantrycd.hcl`. Here, save the
-//! file as UTF-8:
+//! If an unreadable directory has no stacks, add it to `exclude` in `gantrycd.hcl`. Here, save
+//! `main.tf` as UTF-8:
 //!
 //! ```hcl
 //! #- network/main.tf

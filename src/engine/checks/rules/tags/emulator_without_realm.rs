@@ -15,6 +15,8 @@
 //!            ^^^^^^^^^^^^^^^^^^^^^ emulator-without-realm
 //!   }
 //! }
+//!
+//! resource "aws_sqs_queue" "jobs" {}
 //! ```
 //!
 //! # Fixed
@@ -36,6 +38,8 @@
 //!     sqs = "http://localhost:4566"
 //!   }
 //! }
+//!
+//! resource "aws_sqs_queue" "jobs" {}
 //! ```
 
 use gantrycd_analysis::Snapshot;

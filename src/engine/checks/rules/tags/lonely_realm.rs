@@ -12,6 +12,7 @@
 //!     tags = { "gantrycd:resource-identity-realm" = "localstack-bob" }
 //!   }
 //! }
+//! resource "aws_vpc" "main" {}
 //!
 //! #- b/main.tf
 //! provider "aws" {
@@ -19,6 +20,7 @@
 //!     tags = { "gantrycd:resource-identity-realm" = "localstack-bob" }
 //!   }
 //! }
+//! resource "aws_vpc" "main" {}
 //!
 //! #- c/main.tf
 //! provider "aws" {
@@ -27,6 +29,7 @@
 //!                                                    ^^^^^^^^^^^^^ lonely-realm
 //!   }
 //! }
+//! resource "aws_vpc" "main" {}
 //! ```
 //!
 //! # Fixed
@@ -38,6 +41,7 @@
 //!     tags = { "gantrycd:resource-identity-realm" = "localstack-bob" }
 //!   }
 //! }
+//! resource "aws_vpc" "main" {}
 //! ```
 
 use std::collections::{BTreeMap, BTreeSet};
