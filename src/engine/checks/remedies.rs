@@ -12,7 +12,38 @@
 //!
 //! State that is merely assumed from the base revision doesn't count as evidence. An individual
 //! check sees neither the user's change nor the other findings, so [`confirm_advice`] runs
-//! afterward to withdraw advice that turns out to be unsafe.
+//! afterward to withdraw advice that turns out to be unsafe. For example, "apply the other stack
+//! first" is withdrawn if that stack has a warning of its own. The help then only says how to
+//! investigate. Procedures that need judgment, such as `terraform state rm`, belong in the manual.
+//!
+//! # Whose edit is it?
+//!
+//! Suppose the state has a table that the configuration doesn't declare. A colleague may have
+//! created it from an unmerged branch, and a `removed` block would then drop their table from the
+//! state. Unless Git shows that the user deleted the block, the help addresses the likely cause:
+//!
+//! | Situation | What the help says |
+//! |---|---|
+//! | The base commit lacks the block too | Don't apply, because a colleague may have added it |
+//! | Cached state is older than the base commit and disagrees with it | Fetch state |
+//! | The change points the backend at another stack's state | Restore the old backend settings |
+//! | A submodule's checkout is outdated | Run `git submodule update` |
+//! | `check` ran without `--since` | Don't apply unless you made this edit |
+//!
+//! The `finish-move` command doesn't need this proof, and neither does a folder outside Git.
+//!
+//! # Advice that is followed in part
+//!
+//! If the next apply would still destroy an object after the user has followed some or all of the
+//! advice, `check` must keep reporting it. For example, `ignore_changes` only affects updates, so it
+//! doesn't excuse a Google IAM binding that has yet to be created.
+//!
+//! Teams act on a duplicate independently, so all of its sides get the same advice. That only names
+//! a stack to keep the object if the others can't keep it, were added by the change, or can give it
+//! up more easily.
+//!
+//! Where advice needs one of our commands, a report names the command and an editor names its
+//! action. That action must be offered, ahead of any that would suppress the finding.
 
 pub(crate) mod kept_object;
 pub(crate) mod moves;

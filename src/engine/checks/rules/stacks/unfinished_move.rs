@@ -6,6 +6,22 @@
 //! Even with an `import` block, the apply can replace the object or overwrite its secret, because
 //! importing doesn't populate arguments such as `snapshot_identifier`.
 //!
+//! The severity depends on what the two stacks' next applies would do to the object:
+//!
+//! | `removed` and `import` blocks | What happens to the object | Severity |
+//! |---|---|---|
+//! | none | It is recreated, losing its data. | error |
+//! | none | It is recreated, and may lose keys, credentials, values set by hand, queued messages or a public address. | warning |
+//! | none | It is recreated, and gantrycd-ls doesn't know whether its type holds data. | warning |
+//! | none | It is recreated without loss. | note |
+//! | only `import` | The old stack destroys it. | error |
+//! | only `removed` | The new stack fails to create it, or creates a second one. | error |
+//! | only `removed` | The new stack adopts it, because creating it again is allowed. | at most a warning |
+//! | both | The new stack imports it, then replaces it because the block sets a different name. | error |
+//!
+//! An error becomes at most a warning if the new stack's state isn't available, or if no ID proves
+//! that both blocks mean the same object, as with a VPC.
+//!
 //! # Example
 //!
 //! You move an existing bucket's block from `live/shop` to `live/files`. The pasted block shows a
