@@ -35,7 +35,9 @@ const TWO_ACCOUNTS: usize = 2;
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn steps_to_resolve_a_duplicate_work_as_written() {
-    follow(&read_page("end-a-duplicate"), ONE_ACCOUNT);
+    let page = read_page("end-a-duplicate");
+    let (steps, _) = page.split_once("## If no stack keeps it").unwrap();
+    follow(steps, ONE_ACCOUNT);
 }
 
 #[test]
