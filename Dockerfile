@@ -16,6 +16,7 @@ RUN apk add --no-cache git
 # Git refuses a repository of another owner, and each pipeline mounts its checkout at another path.
 RUN git config --system safe.directory '*'
 COPY --from=build /source/target/dist/gantrycd-ls /usr/local/bin/gantrycd-ls
+COPY LICENSE-APACHE LICENSE-MIT docs/THIRD-PARTY-NOTICES.txt /usr/share/licenses/gantrycd-ls/
 WORKDIR /workspace
 # a container does not keep its cache
 ENV GANTRYCD_LS_NO_CACHE=1

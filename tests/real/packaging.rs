@@ -9,6 +9,7 @@ mod action;
 mod build;
 mod cache;
 mod linux;
+mod notices;
 mod pre_commit;
 mod recipes;
 mod release;

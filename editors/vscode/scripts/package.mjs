@@ -49,6 +49,7 @@ function pack(target, binary) {
   const copy = path.join(server, serverName(target));
   fs.copyFileSync(binary, copy);
   fs.chmodSync(copy, 0o755);
+  fs.copyFileSync(path.join(repository, 'docs/THIRD-PARTY-NOTICES.txt'), path.join(server, 'THIRD-PARTY-NOTICES.txt'));
   const licenses = ['LICENSE-MIT', 'LICENSE-APACHE'].map(name => fs.readFileSync(path.join(repository, name), 'utf8'));
   fs.writeFileSync(license, ['MIT or Apache 2.0, at your choice.', ...licenses].join('\n\n'));
   const { version } = JSON.parse(fs.readFileSync(path.join(extension, 'package.json'), 'utf8'));

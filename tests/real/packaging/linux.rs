@@ -28,6 +28,14 @@ fn package(out: &Example) -> Command {
     package
 }
 
+/// Asserts that an unpacked package has the binary's license notices at `path`.
+fn assert_has_notices(out: &Example, path: &str) {
+    assert!(
+        out.read(path) == read("docs/THIRD-PARTY-NOTICES.txt"),
+        "{path}"
+    );
+}
+
 /// Installs the wheel that pip selects for `platform`, and returns the path of its binary.
 fn install_wheel(out: &Example, platform: &str) -> PathBuf {
     let script = format!(
@@ -35,6 +43,8 @@ fn install_wheel(out: &Example, platform: &str) -> PathBuf {
          --platform {platform} --target {platform} gantrycd-ls"
     );
     tools::run(&mut shell(out, &script));
+    let licenses = format!("{platform}/gantrycd_ls-{VERSION}.dist-info/licenses");
+    assert_has_notices(out, &format!("{licenses}/docs/THIRD-PARTY-NOTICES.txt"));
     out.path(&format!("{platform}/bin/gantrycd-ls"))
 }
 
@@ -45,6 +55,12 @@ fn unpack_extension(out: &Example, platform: &str) -> PathBuf {
     let manifest = out.read(&format!("{platform}/extension.vsixmanifest"));
     let attribute = format!(r#"TargetPlatform="{platform}""#);
     assert!(manifest.contains(&attribute), "{manifest}");
+    assert_has_notices(
+        out,
+        &format!("{platform}/extension/server/THIRD-PARTY-NOTICES.txt"),
+    );
+    let npm_notices = out.read(&format!("{platform}/extension/THIRD-PARTY-NOTICES.txt"));
+    assert!(npm_notices.contains("vscode-languageclient@"));
     out.path(&format!("{platform}/extension/server/gantrycd-ls"))
 }
 
@@ -52,6 +68,7 @@ fn unpack_extension(out: &Example, platform: &str) -> PathBuf {
 fn unpack_archive(out: &Example, target: &str) -> PathBuf {
     let name = format!("gantrycd-ls-v{VERSION}-{target}");
     tools::run(&mut shell(out, &format!("tar -xzf {name}.tar.gz")));
+    assert_has_notices(out, &format!("{name}/THIRD-PARTY-NOTICES.txt"));
     out.path(&format!("{name}/gantrycd-ls"))
 }
 
