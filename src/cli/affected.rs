@@ -2,8 +2,8 @@
 //! CI only has to plan those.
 //!
 //! The files come from the command line or from Git (`--since`), and a stack is listed if it may
-//! use any of them. `--dependents` adds the stacks directly downstream, and `--order` groups
-//! the result into waves of stacks that can be applied in parallel.
+//! use any of them. `--dependents` adds the stacks directly downstream, and `--order` groups the
+//! result into waves of stacks that can be applied in parallel.
 
 mod possible_readers;
 

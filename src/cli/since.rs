@@ -187,13 +187,13 @@ impl ChangeSince {
     /// Whether a stack of any compared version uses a file that a partial clone lacks.
     fn needs_unfetched_file(&self, loaded: &LoadedWorkspace) -> bool {
         let unfetched = &self.git.unread.unfetched;
-        !unfetched.is_empty()
-            && (self
-                .analyze_commits(loaded)
-                .iter()
-                .chain([&loaded.snapshot]))
-            .flat_map(|snapshot| snapshot.stacks.iter_lazy())
-            .any(|stack| !stack.used_paths(unfetched).is_empty())
+        if unfetched.is_empty() {
+            return false;
+        }
+        let commits = self.analyze_commits(loaded);
+        let snapshots = commits.iter().chain([&loaded.snapshot]);
+        let mut stacks = snapshots.flat_map(|it| it.stacks.iter_lazy());
+        stacks.any(|stack| !stack.used_paths(unfetched).is_empty())
     }
 
     /// Returns the inputs for merging the revision's newer commits into the checkout, or `None` if

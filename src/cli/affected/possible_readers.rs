@@ -16,7 +16,7 @@ pub(super) fn find_possible_readers(snapshot: &Snapshot, files: &[&PathBuf]) -> 
     let ancestors: BTreeSet<_> = files.iter().flat_map(|it| it.ancestors()).collect();
     let mut readers = BTreeSet::new();
     let mut users: BTreeMap<&Path, Vec<StackId>> = BTreeMap::new();
-    for stack in snapshot.stacks.iter_lazy().filter(|_| !files.is_empty()) {
+    for stack in snapshot.stacks.iter_lazy() {
         users.entry(&stack.directory).or_default().push(stack.id);
         for module in stack.tree.iter().flat_map(|tree| tree.distinct_modules()) {
             users.entry(&module.directory).or_default().push(stack.id);

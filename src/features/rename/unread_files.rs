@@ -30,15 +30,10 @@ pub(super) fn check_unread_files(
         users.clear();
     }
     let is_visible = |it: &&Path| *namespace == Namespace::Output || directories.contains(it);
-    let entries = index
-        .directories()
-        .filter(is_visible)
-        .flat_map(Path::read_dir)
-        .flatten();
-    let paths = entries.flatten().map(|it| it.path());
-    users.extend(
-        (paths.filter(|it| file_name(it).contains(".tfquery."))).filter_map(|it| parse(&it)),
-    );
+    let searched = index.directories().filter(is_visible);
+    let entries = searched.flat_map(Path::read_dir).flatten().flatten();
+    let queries = entries.filter(|it| file_name(&it.path()).contains(".tfquery."));
+    users.extend(queries.filter_map(|it| parse(&it.path())));
     match users.iter().find(|file| has_word(file, name)) {
         Some(file) => Err(Obstacle::UnreadFormat(snapshot.relative(&file.path)).into()),
         None => Ok(()),
@@ -54,7 +49,7 @@ fn has_component(file: &ConfigFile, directories: &BTreeSet<&Path>) -> bool {
     file.blocks().any(|block| {
         let body = file.body(block.id);
         let source = body.attribute("source").and_then(|it| it.literal());
-        source
-            .is_some_and(|(it, _)| directories.contains(&*normalize(&parent(&file.path).join(it))))
+        let directory = source.map(|(it, _)| normalize(&parent(&file.path).join(it)));
+        directory.is_some_and(|it| directories.contains(&*it))
     })
 }
