@@ -4,6 +4,7 @@ mod advice;
 mod dependencies;
 mod docs;
 mod examples;
+mod file_sizes;
 mod layers;
 mod layout;
 mod settings_reference;
