@@ -13,6 +13,7 @@ use std::time::{Duration, SystemTime};
 
 use gantrycd_support::tools::wait_until_cacheable;
 use indoc::{formatdoc, indoc};
+use serde_json::{Value, json};
 
 use super::binary;
 
@@ -593,4 +594,32 @@ fn cached_stacks_are_reevaluated_if_a_resource_has_moved_between_them() {
         assert_eq!(report.contains("unfinished-move"), is_move, "{report}");
         assert_eq!(workspace.planned_stacks(), if is_move { 2 } else { 0 });
     }
+}
+
+/// A duplicate's severity depends on whether a variable's default is part of its name. Finding that
+/// out must not load the stack's other resources into memory.
+#[test]
+fn duplicate_only_keeps_its_own_resources_in_memory() {
+    const OTHER_RESOURCES: usize = 200;
+    let workspace = Workspace::new();
+    for stack in ["a", "b"] {
+        let config = formatdoc! {r#"
+            variable "env" {{ default = "dev" }}
+            resource "aws_vpc" "v" {{}}
+            resource "terraform_data" "other" {{ count = {OTHER_RESOURCES} }}
+        "#};
+        let instances = (0..OTHER_RESOURCES).map(|it| json!({ "index_key": it, "attributes": {} }));
+        let mut state: Value = serde_json::from_str(&state("vpc-1")).unwrap();
+        state["resources"].as_array_mut().unwrap().push(json!({
+            "mode": "managed", "type": "terraform_data", "name": "other",
+            "provider": "provider[\"terraform.io/builtin/terraform\"]",
+            "instances": Vec::from_iter(instances),
+        }));
+        workspace.write(&format!("{stack}/main.tf"), &config);
+        workspace.write(&format!("{stack}/terraform.tfstate"), &state.to_string());
+    }
+    wait_until_cacheable();
+    let output = workspace.check(&["--stats"]);
+    assert!(String::from_utf8_lossy(&output.stdout).contains("error[duplicate-identity]"));
+    assert!(read_count(&output, "resources kept") < OTHER_RESOURCES);
 }

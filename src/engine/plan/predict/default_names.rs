@@ -29,6 +29,7 @@ impl DefaultsInNames {
         if stack.plan.is_some() || stack.unit.is_some() {
             return Self::default();
         }
+        let stack = &stack.temporary();
         with_evaluations(stack, |it| Self::compare(it, stack)).unwrap_or_default()
     }
 
@@ -39,7 +40,7 @@ impl DefaultsInNames {
         }
         let is_recorded = |row: &RowId| match &stack.assumed {
             Some(assumed) => assumed.applied.recorded.contains(stack.address(*row)),
-            None => stack.record(*row).is_some(),
+            None => row.index() < stack.record_count(),
         };
         let new = stack.rows.indices().filter(|row| !is_recorded(row));
         let names = new.map(|row| {
