@@ -105,8 +105,11 @@ pub(super) fn run(arguments: &AffectedArgs) -> Result<ExitCode, String> {
         .map(|(path, kind)| (snapshot.relative(path), kind))
         .collect();
     // We know exactly which stacks read configuration, or a file that is passed to some of them.
+    // Those that read another stack's state are left to `--dependents`.
     let is_accounted_for = |path: &&PathBuf| {
-        is_module_file(path) || used.contains(path) && outside.iter().any(|it| it.0 == *path)
+        is_module_file(path)
+            || path.extension().is_some_and(|it| it == "tfstate")
+            || used.contains(path) && outside.iter().any(|it| it.0 == *path)
     };
     let others: Vec<_> = files.iter().filter(|it| !is_accounted_for(it)).collect();
     let mut edited = find_possible_readers(&snapshot, &others);
