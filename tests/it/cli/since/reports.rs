@@ -269,16 +269,15 @@ fn text_report_only_prints_limitations_that_could_hide_an_effect_of_the_change()
     repository.edit("data/main.tf", "capacity = 7", "capacity = 8");
     assert_eq!(limitations(), "");
 
-    // A topic with an unknown name can't be compared with other stacks.
+    // A topic with an unknown name can't be compared with other stacks. Adding it destroys nothing,
+    // so the report only says how to have it checked, and `--details` names it.
     repository.edit("data/topic.tf", r#"= "sales""#, "= var.name");
     repository.write("data/variables.tf", "variable \"name\" {}\n");
     let listed = limitations();
-    assert!(
-        listed.contains("adds `aws_sns_topic.sales` in `data` (unknown value"),
-        "{listed}"
-    );
+    assert!(listed.contains("`var_files`"), "{listed}");
     assert_eq!(listed.lines().count(), 1, "{listed}");
     let details = repository.report("--details");
+    assert!(details.contains("adds `aws_sns_topic.sales`"), "{details}");
     for remedy in ["`gantrycd-ls refresh --all`", "`var_files`"] {
         assert!(details.contains(remedy), "{details}");
     }
