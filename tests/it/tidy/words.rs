@@ -14,7 +14,7 @@ pub fn in_repository(path: &str) -> std::path::PathBuf {
 }
 
 /// Reads the README and the text files in `src`, `docs` and `editors`, keyed by repository-relative
-/// path. Files that Git ignores and npm's lock file are skipped.
+/// path. Files that Git ignores, npm's lock file and other projects' licenses are skipped.
 pub fn texts() -> BTreeMap<String, String> {
     let mut texts = BTreeMap::new();
     let mut files = ignore::WalkBuilder::new(in_repository("README.md"));
@@ -26,6 +26,7 @@ pub fn texts() -> BTreeMap<String, String> {
         // Binary files such as images aren't valid UTF-8, so they are skipped.
         if let Ok(text) = fs::read_to_string(&path)
             && !path.ends_with("package-lock.json")
+            && !path.ends_with("THIRD-PARTY-NOTICES.txt")
         {
             let path = path.strip_prefix(in_repository("")).unwrap();
             texts.insert(path.to_str().unwrap().replace('\\', "/"), text);
