@@ -4,7 +4,7 @@
 #   docker run --rm --user "$(id -u):$(id -g)" -v "$PWD:/workspace" gantrycd-ls check
 #
 # `--user` must be the owner of the state files, because often only the owner can read them.
-FROM rust:1.95.0-alpine AS build
+FROM rust:1.100.1-alpine AS build
 RUN apk add --no-cache build-base
 WORKDIR /source
 COPY . .

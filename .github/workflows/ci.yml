@@ -15,7 +15,7 @@ concurrency:
 
 env:
   # Pinned, because new Clippy lints would fail commits that haven't changed.
-  RUSTUP_TOOLCHAIN: 1.95.0
+  RUSTUP_TOOLCHAIN: 1.100.1
 
 jobs:
   # .ci/run repeats these checks, but this job reports a mistake within minutes.
@@ -35,7 +35,7 @@ jobs:
     runs-on: ubuntu-24.04
     # .ci/run installs Debian packages as root
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # Chromium needs more shared memory than the default
       options: --shm-size=1g
     timeout-minutes: 60
@@ -48,7 +48,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 22
+          node-version: 26
       # .ci/install-programs uses micromamba to install OpenTofu, Terraform and the AWS provider
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:

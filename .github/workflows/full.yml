@@ -20,7 +20,7 @@ jobs:
     runs-on: ubuntu-24.04
     # .ci/full installs Debian packages as root
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # Chromium needs more shared memory than the default
       options: --shm-size=1g
     timeout-minutes: 180
@@ -30,7 +30,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
       # .ci/install-programs uses micromamba to install OpenTofu, Terraform and the AWS provider
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0

@@ -20,8 +20,8 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - { target: x86_64-unknown-linux-musl, os: ubuntu-24.04, container: "rust:1.95.0-bookworm" }
-          - { target: aarch64-unknown-linux-musl, os: ubuntu-24.04-arm, container: "rust:1.95.0-bookworm" }
+          - { target: x86_64-unknown-linux-musl, os: ubuntu-24.04, container: "rust:1.100.1-bookworm" }
+          - { target: aarch64-unknown-linux-musl, os: ubuntu-24.04-arm, container: "rust:1.100.1-bookworm" }
           - { target: x86_64-apple-darwin, os: macos-15-intel }
           - { target: aarch64-apple-darwin, os: macos-15 }
           - { target: x86_64-pc-windows-msvc, os: windows-2022 }
@@ -31,7 +31,7 @@ jobs:
     container: ${{ matrix.container }}
     timeout-minutes: 60
     env:
-      RUSTUP_TOOLCHAIN: 1.95.0
+      RUSTUP_TOOLCHAIN: 1.100.1
       TARGET: ${{ matrix.target }}
     defaults:
       run:
@@ -42,12 +42,12 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 22
+          node-version: 26
           package-manager-cache: false
       - if: ${{ !matrix.container }}
         uses: actions/setup-python@5fda3b95a4ea91299a34e894583c3862153e4b97 # v7.0.0
         with:
-          python-version: "3.13"
+          python-version: "3.15"
       # mimalloc needs a C compiler that targets musl
       - if: matrix.container
         run: apt-get update -qq && apt-get install -qq -y musl-tools python3-venv

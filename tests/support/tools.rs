@@ -53,12 +53,12 @@ fn is_installed(package: &str) -> bool {
         "emacs-nox" => find_program(&["emacs"]).is_some(),
         "fonts-dejavu-core" => Path::new("/usr/share/fonts").exists(),
         "libkrb5-dev" => Path::new("/usr/include/krb5.h").exists(),
-        // The graph page's tests need Node.js 20 or later.
+        // The tests need Node.js 26 or later.
         "nodejs" => succeeds(
             "node",
             &[
                 "-e",
-                "process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)",
+                "process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)",
             ],
         ),
         "postgresql" => postgresql().is_some(),

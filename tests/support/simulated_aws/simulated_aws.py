@@ -19,7 +19,7 @@ What is simulated:
 - Nothing is validated beyond the schema, and nothing is stored: the state file is the cloud.
 - An object stays the same if its provider configuration changes to another region. The real provider 5 does not find it there and creates a new one.
 
-Needs Python 3.9 with the packages grpcio and msgpack. SIMULATED_AWS_ACCOUNT sets the account (default 111122223333). SIMULATED_AWS_TYPES lists
+Needs Python 3.15 with the packages grpcio and msgpack. SIMULATED_AWS_ACCOUNT sets the account (default 111122223333). SIMULATED_AWS_TYPES lists
 the AWS types to serve, separated by spaces; a short list saves about a second for each command.
 SIMULATED_AWS_KEYS lists the keys of the maps that data sources return, such as `tags` and the `result` of `external`.
 """

@@ -29,6 +29,7 @@ index_vec::define_index_type! {
     /// Identifies a module instance within one [`Evaluation`]. IDs from different evaluations
     /// aren't interchangeable.
     pub struct InstanceId = u32;
+    MAX_INDEX = u32::MAX as usize;
 }
 
 impl InstanceId {

@@ -35,6 +35,7 @@ index_vec::define_index_type! {
     /// Identifies a row by its position within its stack. The rows in the state come first, in
     /// their original order.
     pub struct RowId = u32;
+    MAX_INDEX = u32::MAX as usize;
 }
 
 /// A stack's definition together with the contents of the files it refers to. Equal inputs produce

@@ -32,6 +32,7 @@ use crate::project::is_editable;
 index_vec::define_index_type! {
     /// Identifies a module in the tree by its index in [`ModuleTree::nodes`].
     pub struct NodeId = u32;
+    MAX_INDEX = u32::MAX as usize;
 }
 
 impl NodeId {
