@@ -45,7 +45,7 @@ pub fn run_as_meter() -> Option<io::Result<ExitCode>> {
     let report = env::var_os(REPORT_FILE)?;
     let arguments: Vec<OsString> = env::args_os().skip(1).collect();
     let run = || {
-        let mut child = Command::new(&arguments[0]).args(&arguments[1..]).spawn()?;
+        let child = Command::new(&arguments[0]).args(&arguments[1..]).spawn()?;
         let ended = child.wait4()?;
         let seconds = (ended.rusage.utime + ended.rusage.stime).as_secs_f64();
         let megabytes = ended.rusage.maxrss as f64 / 1e6;

@@ -183,7 +183,7 @@ impl Cache {
     }
 
     pub fn insert(&self, key: Digest, value: &impl Serialize) {
-        if let Ok(bytes) = postcard::to_allocvec(value) {
+        if let Ok(bytes) = postcard::to_vec(value) {
             self.insert_bytes(key, &bytes);
         }
     }

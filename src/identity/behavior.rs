@@ -59,7 +59,7 @@ impl PlacementPart {
 
 /// The known parts of a placement.
 #[derive(Default)]
-pub struct Placement(SmallVec<[(PlacementPart, Arc<str>); 3]>);
+pub struct Placement(SmallVec<(PlacementPart, Arc<str>), 3>);
 
 impl Placement {
     pub fn get(&self, wanted: PlacementPart) -> Option<&Arc<str>> {

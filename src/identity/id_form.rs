@@ -36,7 +36,7 @@ const PREFIX_ARGUMENTS: [&str; 4] = [
 /// The number of hexadecimal digits that Terraform's SDK appends to a name prefix.
 const SUFFIX_LENGTH: usize = 26;
 
-pub type RecordedNames<'a> = SmallVec<[RecordedName<'a>; 2]>;
+pub type RecordedNames<'a> = SmallVec<RecordedName<'a>, 2>;
 
 /// A template and the literal text that precedes it.
 type FormPart = (&'static str, ValueTemplate);
@@ -232,10 +232,7 @@ impl IdForm {
 
     /// Splits `id` into the text that each template matches. Returns `None` if the ID doesn't fit
     /// this form, which can happen with old objects and emulators.
-    pub(super) fn split<'a>(
-        &self,
-        id: &'a str,
-    ) -> Option<SmallVec<[(&ValueTemplate, &'a str); 6]>> {
+    pub(super) fn split<'a>(&self, id: &'a str) -> Option<SmallVec<(&ValueTemplate, &'a str), 6>> {
         let mut rest = id;
         let mut values = SmallVec::new();
         for (index, (prefix, template)) in self.parts.iter().enumerate() {

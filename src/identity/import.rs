@@ -194,8 +194,8 @@ impl ResourceType {
         &'static self,
         kept: &RowAttributes,
         texts: impl Fn(&'static str) -> T,
-    ) -> SmallVec<[(&'static str, Cow<'a, str>); 2]> {
-        let mut values = SmallVec::<[(&str, Cow<str>); 2]>::new();
+    ) -> SmallVec<(&'static str, Cow<'a, str>), 2> {
+        let mut values = SmallVec::<(&str, Cow<str>), 2>::new();
         let Some(rule) = &self.import else {
             return values;
         };

@@ -33,8 +33,8 @@ pub struct ComparedArgument {
     /// The argument's name, prefixed by any enclosing blocks: `root_block_device.encrypted`.
     pub path: &'static str,
     /// The hash of each prefix of `path`, shortest first.
-    path_hashes: SmallVec<[PathHash; 3]>,
-    traits: SmallVec<[ArgumentTrait; 8]>,
+    path_hashes: SmallVec<PathHash, 3>,
+    traits: SmallVec<ArgumentTrait, 8>,
     /// The value that the provider plans when the argument is omitted.
     default: Box<[ValueDigest]>,
     /// How the effect varies by provider version. `None` if all versions agree.

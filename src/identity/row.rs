@@ -65,7 +65,7 @@ impl StateRow {
     /// state.
     pub fn compared_arguments(
         &self,
-    ) -> impl Iterator<Item = (&'static ComparedArgument, SmallVec<[ValueDigest; 4]>)> {
+    ) -> impl Iterator<Item = (&'static ComparedArgument, SmallVec<ValueDigest, 4>)> {
         self.attributes.arguments.iter().flat_map(|recorded| {
             let arguments = ComparedArgument::list(self.address.mode, &self.address.resource_type);
             (arguments.iter().enumerate()).map(|(position, it)| (it, recorded.get(position)))

@@ -20,7 +20,7 @@ use std::sync::Arc;
 use gantrycd_language::eval::{KeyLookup, Value, ValueData};
 use serde::Deserialize;
 use serde::de::value::Error as FormError;
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use super::PlacementPart;
 use super::overlap::is_value;
@@ -29,7 +29,7 @@ pub(super) use normal_form::{NormalForm, is_clean_path, normalize};
 
 /// The values of a template input. The list is empty if the input isn't set, and `None` represents
 /// an unknown value.
-pub type KeyValues<'a> = SmallVec<[Option<Cow<'a, str>>; 1]>;
+pub type KeyValues<'a> = SmallVec<Option<Cow<'a, str>>, 1>;
 
 /// A callback that looks up an input's values for one resource.
 pub type KeySource<'s, 'a> = &'s dyn Fn(KeyInput) -> KeyValues<'a>;
@@ -216,7 +216,7 @@ pub fn known<'a>(text: Option<impl Into<Cow<'a, str>>>) -> KeyValues<'a> {
 }
 
 pub fn unknown<'a>() -> KeyValues<'a> {
-    smallvec![None]
+    SmallVec::from([None])
 }
 
 /// Interprets values as a Boolean, where unset means false. Returns `None` if the value is unknown.

@@ -128,7 +128,7 @@ pub struct LabelSpans {
 }
 
 /// The labels of a block. Up to two are stored without allocating.
-pub type Labels = SmallVec<[LabelSpans; 2]>;
+pub type Labels = SmallVec<LabelSpans, 2>;
 
 /// A syntax error and the span to underline.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -196,7 +196,7 @@ impl PackWriter {
     /// Writes the index and renames the file into place. The file isn't synced to disk, because the
     /// checksums detect anything lost in a crash.
     pub(super) fn finish(mut self, path: &Path) -> io::Result<()> {
-        let index = postcard::to_allocvec(&self.index).map_err(io::Error::other)?;
+        let index = postcard::to_vec(&self.index).map_err(io::Error::other)?;
         self.file.write_all(&index)?;
         self.file.write_all(&self.end.to_le_bytes())?;
         self.file

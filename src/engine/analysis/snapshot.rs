@@ -477,7 +477,7 @@ impl Snapshot {
                     .iter()
                     .filter_map(|at| self.resource_id(*at, file, block.as_ref()?));
                 let rows = resources.flat_map(|id| self.stacks.plan(stack).rows_of_resource(id));
-                let mut rows: SmallVec<[_; 4]> = rows.map(|row| RowRef { stack, row }).collect();
+                let mut rows: SmallVec<_, 4> = rows.map(|row| RowRef { stack, row }).collect();
                 rows.sort_unstable();
                 rows
             })

@@ -56,7 +56,7 @@ pub struct FoundId {
     /// in use.
     pub(super) may_be_excluded: bool,
     /// The hashes of the keys between the top-level attribute and the value.
-    outer_keys: SmallVec<[TextHash; 4]>,
+    outer_keys: SmallVec<TextHash, 4>,
 }
 
 impl From<PlainName> for FoundId {

@@ -23,7 +23,7 @@ pub const ID_ATTRIBUTES: [&str; 3] = ["arn", "id", "self_link"];
 pub const ID_LIST_ATTRIBUTE: &str = "arns";
 
 /// ID hashes, sorted and deduplicated.
-type OwnIds = SmallVec<[IdHash; 4]>;
+type OwnIds = SmallVec<IdHash, 4>;
 
 /// Describes an attribute that holds an additional ID of an object or of one of its parts, such as
 /// a table's `stream_arn`.
@@ -70,7 +70,7 @@ pub fn has_generated_id(address: &Address) -> bool {
 
 /// Returns a resource instance's own IDs, including any that it also mentions.
 pub fn find_own_ids(address: &Address, attributes: &RowAttributes) -> OwnIds {
-    let mut ids = OwnIds::from_slice(&attributes.further_ids);
+    let mut ids = OwnIds::from(&*attributes.further_ids);
     let text = |name: &str| attributes.text(name).map(|it| it.as_str());
     if let Some(owner) = OwnerType::find(address) {
         ids.extend(owner.usual_ids().filter_map(|name| owner.hash(text(name)?)));

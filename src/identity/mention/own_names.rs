@@ -235,7 +235,7 @@ impl RecordedTexts<'_> {
         mut intern: impl FnMut(&str) -> ArcStr,
     ) -> Box<[OwnName]> {
         let resource_type = self.rules.resource_type;
-        let mut names = SmallVec::<[OwnName; 2]>::new();
+        let mut names = SmallVec::<OwnName, 2>::new();
         for (attribute, found) in self.found {
             let (Some(name), path) = (found.as_name(), to_path(attribute, found)) else {
                 continue;
@@ -336,7 +336,7 @@ impl RecordedTexts<'_> {
     ) -> Option<IdHash> {
         let behavior = ProviderRules::for_type(self.rules.resource_type).behavior;
         let scope = behavior.placement_argument(PlacementPart::Account);
-        let mut candidates = SmallVec::<[IdHash; 4]>::new();
+        let mut candidates = SmallVec::<IdHash, 4>::new();
         for mention in mentions {
             if mention
                 .target_types

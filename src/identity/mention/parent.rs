@@ -17,12 +17,12 @@ const IMPLIED_PARENT: &str = "default";
 
 impl ReferringType<'_> {
     /// Lists the arguments that may name the parent, nearest parent first.
-    pub fn list_parent_arguments(&self) -> SmallVec<[&'static str; 4]> {
+    pub fn list_parent_arguments(&self) -> SmallVec<&'static str, 4> {
         let known = ResourceType::find(self.resource_type);
         if known.has_global_name {
             return SmallVec::new();
         }
-        let mut arguments: SmallVec<[_; 4]> = known.used_arguments().collect();
+        let mut arguments: SmallVec<_, 4> = known.used_arguments().collect();
         for rule in known.keys.rules.iter().map(|id| id.rule()) {
             let key = || rule.naming_arguments();
             // Skip types with a data source lookup, which finds an object without naming its

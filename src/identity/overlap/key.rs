@@ -13,7 +13,7 @@ use std::hash::Hasher as _;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use siphasher::sip::SipHasher13;
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use crate::google::ids::find_id_in_link;
 use crate::placeholder::{has_lookup_placeholder, readable_id};
@@ -123,7 +123,7 @@ pub(crate) fn stable_hash(start: Option<u64>, texts: &[&str]) -> u64 {
 impl OverlapRule {
     /// Computes a resource's keys. List-valued attributes produce one key per combination of
     /// values. The result is empty if the rule doesn't apply, or if a part has no known value.
-    pub fn keys(&self, source: KeySource) -> SmallVec<[OverlapKey; 1]> {
+    pub fn keys(&self, source: KeySource) -> SmallVec<OverlapKey, 1> {
         if !self.applies(source) {
             return SmallVec::new();
         }
@@ -231,12 +231,12 @@ impl OverlapRule {
     }
 
     /// Computes the list entries that a child resource, or one element of a list, represents.
-    pub fn entries(&self, source: KeySource) -> SmallVec<[ListEntry; 1]> {
+    pub fn entries(&self, source: KeySource) -> SmallVec<ListEntry, 1> {
         let mut entries = SmallVec::from([ListEntry::WITHOUT_PARTS]);
         for (position, part) in self.entry.iter().enumerate() {
             let mut values = part.evaluate(source, entry_value);
             if values.is_empty() || entries.len() * values.len() > MAX_COMBINATIONS {
-                values = smallvec![None];
+                values = SmallVec::from([None]);
             }
             if let ([entry], [value]) = (&mut entries[..], &values[..]) {
                 *entry = entry.with_part(position, value.as_deref());
@@ -363,7 +363,7 @@ fn hash_value(text: &str) -> String {
 /// difference.
 fn entry_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
     if has_lookup_placeholder(&text) {
-        return smallvec![None];
+        return SmallVec::from([None]);
     }
     key_value(text, forms)
 }
@@ -371,7 +371,7 @@ fn entry_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
 /// Normalizes a value for use in a key, and hashes the result if the value may identify a person.
 pub fn key_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
     if is_hashed(&text) {
-        return smallvec![Some(text)];
+        return SmallVec::from([Some(text)]);
     }
     let text = match find_id_in_link(&text) {
         // Only fall back to the ID in a self link if the link itself normalizes to unknown. Keys

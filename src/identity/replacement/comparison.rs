@@ -33,7 +33,7 @@ pub struct ConfiguredArgument {
     /// The number of blocks that can contain the argument. This is 1 for a top-level argument.
     pub blocks: usize,
     /// One digest for each known value or list element.
-    pub digests: SmallVec<[ValueDigest; 4]>,
+    pub digests: SmallVec<ValueDigest, 4>,
     /// Whether at least one of the blocks omits the argument.
     pub is_omitted: bool,
     /// Whether there are additional values that are unknown, and so missing from `digests`.

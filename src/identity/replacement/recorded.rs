@@ -48,7 +48,7 @@ impl RecordedArguments {
     /// Selects the digests of the compared arguments from all of a resource instance's values.
     /// Returns `None` if `arguments` is empty.
     pub fn select(arguments: &[ComparedArgument], values: &[FoundValue]) -> Option<Self> {
-        let mut digests = SmallVec::<[_; 32]>::new();
+        let mut digests = SmallVec::<_, 32>::new();
         for (position, argument) in (0..).zip(arguments) {
             let (path, blocks) = argument.path_hashes.split_last()?;
             let count = digests.len();
@@ -96,7 +96,7 @@ impl RecordedArguments {
 
     fn new(
         arguments: &[ComparedArgument],
-        mut digests: SmallVec<[(u16, ValueDigest); 32]>,
+        mut digests: SmallVec<(u16, ValueDigest), 32>,
     ) -> Option<Self> {
         digests.retain(|(_, digest)| *digest != ValueDigest::Empty);
         digests.sort_unstable();
@@ -105,7 +105,7 @@ impl RecordedArguments {
     }
 
     /// Returns the digests of the argument at index `position`.
-    pub(crate) fn get(&self, position: usize) -> SmallVec<[ValueDigest; 4]> {
+    pub(crate) fn get(&self, position: usize) -> SmallVec<ValueDigest, 4> {
         let own = self.0.iter().filter(|it| usize::from(it.0) == position);
         own.map(|(_, digest)| *digest).collect()
     }
@@ -120,7 +120,7 @@ impl RecordedArguments {
         let mut digests = std::mem::take(&mut self.0).into_vec();
         for (position, digest) in &mut digests {
             let path = arguments[usize::from(*position)].path.split('.');
-            if is_sensitive(&path.into_iter().collect::<SmallVec<[_; 3]>>()) {
+            if is_sensitive(&path.into_iter().collect::<SmallVec<_, 3>>()) {
                 *digest = ValueDigest::Unknown;
             }
         }
@@ -164,7 +164,7 @@ impl RecordedArguments {
         stored_paths: &[String],
         text: &str,
     ) -> Option<Self> {
-        let stored: SmallVec<[_; 32]> = text.split(',').collect();
+        let stored: SmallVec<_, 32> = text.split(',').collect();
         let mut digests = SmallVec::new();
         for (position, argument) in (0..).zip(arguments) {
             match stored_paths.binary_search_by(|path| path.as_str().cmp(argument.path)) {
@@ -184,7 +184,7 @@ impl RecordedArguments {
 fn predict_recorded_values(
     argument: &ComparedArgument,
     written: ConfiguredArgument,
-) -> Option<SmallVec<[ValueDigest; 4]>> {
+) -> Option<SmallVec<ValueDigest, 4>> {
     // Providers also record blocks that were never configured.
     if written.has_more || written.blocks == 0 {
         return None;
@@ -196,7 +196,7 @@ fn predict_recorded_values(
         return None;
     }
     if written.is_omitted {
-        values.extend_from_slice(&argument.default);
+        values.extend(&argument.default);
     }
     Some(values)
 }

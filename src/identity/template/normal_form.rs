@@ -11,7 +11,7 @@ use ipnet::Ipv4Net;
 use serde::Deserialize;
 use serde::de::IntoDeserializer;
 use serde::de::value::Error as FormError;
-use smallvec::smallvec;
+use smallvec::SmallVec;
 
 use crate::{Arn, ResourceType};
 
@@ -115,7 +115,7 @@ pub enum NormalForm {
 
 /// Applies `forms` to a value in order.
 pub(crate) fn normalize<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
-    let mut values: KeyValues = smallvec![Some(text)];
+    let mut values: KeyValues = SmallVec::from([Some(text)]);
     for form in forms {
         values = match &values[..] {
             [Some(text)] if *form == NormalForm::Lower && is_lower_ascii(text) => continue,
@@ -234,7 +234,7 @@ impl NormalForm {
             Self::Containers => return list_containers(text).map(known).collect(),
             Self::ResourceGroup => listing_group(&azure_id()).and_then(known),
         };
-        smallvec![value]
+        SmallVec::from([value])
     }
 }
 

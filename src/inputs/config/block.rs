@@ -22,7 +22,7 @@ pub struct BlockHeader<'a> {
     pub id: BlockId,
     /// The block type, such as `resource` or `provider`.
     pub keyword: &'a str,
-    pub labels: SmallVec<[HeaderLabel<'a>; 2]>,
+    pub labels: SmallVec<HeaderLabel<'a>, 2>,
     /// The span from the keyword through the last label.
     pub header: Span,
     /// The span of the whole block, including its body.

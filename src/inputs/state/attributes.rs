@@ -42,7 +42,7 @@ use super::value_tap::TappedMap;
 const USUAL_VALUES: usize = 64;
 
 /// A small list of named values. If a name is repeated, the last value wins.
-type Candidates<T, const N: usize = 2> = SmallVec<[(&'static str, Field<T>); N]>;
+type Candidates<T, const N: usize = 2> = SmallVec<(&'static str, Field<T>), N>;
 
 fn find<'a, T>(candidates: &'a [(&str, Field<T>)], wanted: &str) -> Option<&'a Field<T>> {
     let (_, value) = candidates.iter().rfind(|(name, _)| *name == wanted)?;
@@ -234,7 +234,7 @@ impl CandidateAttributes {
         source: IdSource,
         interner: &mut Interner,
     ) -> NamedTexts {
-        let mut texts = SmallVec::<[(&str, Cow<str>); 8]>::new();
+        let mut texts = SmallVec::<(&str, Cow<str>), 8>::new();
         let is_new =
             |texts: &[(&str, _)], name| name != "arn" && texts.iter().all(|it| it.0 != name);
         // A data source's name shows whether its block still asks for the object in the state. Many
@@ -276,7 +276,7 @@ impl CandidateAttributes {
 
     /// Returns the strings at an attribute path, which may lead into nested blocks and lists.
     fn key_texts(&self, path: &'static str) -> impl Iterator<Item = &str> {
-        let mut texts = SmallVec::<[&str; 4]>::from_slice(self.text(path).as_slice());
+        let mut texts = SmallVec::<&str, 4>::from(self.text(path).as_slice());
         for (name, nested_name) in std::iter::once((path, "")).chain(path.split_once('.')) {
             if let Some(Field::Value(attribute)) = find(&self.keys, name) {
                 texts.extend(attribute.texts(nested_name));
@@ -287,7 +287,7 @@ impl CandidateAttributes {
 
     fn add_ids(&self, address: &Address, attributes: &mut RowAttributes, interner: &mut Interner) {
         attributes.further_ids = find_further_ids(address, attributes, |it| self.key_texts(it));
-        let texts: SmallVec<[_; 8]> = self
+        let texts: SmallVec<_, 8> = self
             .texts
             .iter()
             .filter_map(|(name, text)| Some((*name, text.value()?.as_str())))
@@ -364,7 +364,7 @@ struct TagMap {
     /// The gantrycd identity and realm tags, under any provider's spelling.
     declarations: Vec<(&'static str, Field<Scalar>)>,
     /// The hashed tags, for matching against data source lookups.
-    properties: SmallVec<[Property; 8]>,
+    properties: SmallVec<Property, 8>,
 }
 
 impl FromJson for TagMap {

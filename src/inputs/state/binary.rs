@@ -89,9 +89,9 @@ struct BinaryRow<'a> {
     survives_destroy: bool,
     has_sensitive_name: bool,
     #[serde(borrow)]
-    mentions: SmallVec<[BinaryMention<'a>; 4]>,
+    mentions: SmallVec<BinaryMention<'a>, 4>,
     #[serde(borrow)]
-    names: SmallVec<[BinaryName<'a>; 2]>,
+    names: SmallVec<BinaryName<'a>, 2>,
     further_ids: Box<[IdHash]>,
     properties: Option<Arc<[Property]>>,
     arguments: Option<RecordedArguments>,
@@ -101,7 +101,7 @@ struct BinaryRow<'a> {
 
 type BinaryMention<'a> = (IdHash, &'a str, MentionKind, Option<TargetTypes>);
 type BinaryName<'a> = (IdHash, &'a str, NameForm, Option<IdHash>);
-type BinaryTexts<'a> = SmallVec<[(&'a str, &'a str); 4]>;
+type BinaryTexts<'a> = SmallVec<(&'a str, &'a str), 4>;
 
 /// The values of the identity tag and the realm tag.
 type BinaryTags<'a> = [Option<&'a str>; 2];
@@ -142,7 +142,7 @@ pub fn encode(state: &State) -> Option<Vec<u8>> {
         for record in chunk {
             let row = &record.row;
             let row = encode_row(row, record.is_ignored_by_comment(), previous.replace(row));
-            bytes = postcard::to_extend(&row, bytes).ok()?;
+            postcard::to_extend(&row, &mut bytes).ok()?;
         }
         let end = bytes.len().try_into().ok()?;
         chunks.push((end, crc32fast::hash(&bytes[start..])));
@@ -152,7 +152,7 @@ pub fn encode(state: &State) -> Option<Vec<u8>> {
         chunks: chunks.into(),
         start: 0,
     };
-    Some([postcard::to_allocvec(&(header, chunks)).ok()?, bytes].concat())
+    Some([postcard::to_vec(&(header, chunks)).ok()?, bytes].concat())
 }
 
 fn encode_row<'a>(

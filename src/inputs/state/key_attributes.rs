@@ -9,7 +9,7 @@ use gantrycd_identity::mention::{FoundId, IdFinder};
 use gantrycd_identity::template::split_path;
 use serde::de::{MapAccess, SeqAccess};
 use serde_json::Number;
-use smallvec::{SmallVec, smallvec};
+use smallvec::SmallVec;
 
 use super::json::{Field, FromJson, Key};
 use super::known_names::KnownNames;
@@ -23,7 +23,7 @@ const DYNAMIC_TYPE: &str = "type";
 pub(super) struct KeyAttribute {
     /// The strings found, each with its path inside the attribute. The path is empty if the string
     /// isn't in a nested block.
-    texts: SmallVec<[(&'static str, CompactString); 1]>,
+    texts: SmallVec<(&'static str, CompactString), 1>,
     /// The IDs found anywhere in the attribute, including in parts that no key uses.
     pub ids: Vec<FoundId>,
 }
@@ -32,7 +32,7 @@ impl KeyAttribute {
     fn new(text: CompactString) -> Self {
         Self {
             ids: IdFinder::search_text(&text),
-            texts: smallvec![("", text)],
+            texts: SmallVec::from([("", text)]),
         }
     }
 

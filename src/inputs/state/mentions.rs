@@ -25,7 +25,7 @@ pub(super) struct CandidateMentions {
     ids: Vec<FoundId>,
     /// The top-level attributes that contributed to `ids`, each with the index just past its last
     /// entry.
-    attributes: SmallVec<[(CompactString, usize); 16]>,
+    attributes: SmallVec<(CompactString, usize), 16>,
 }
 
 impl CandidateMentions {
@@ -118,7 +118,7 @@ impl CandidateMentions {
         for (attribute, text) in texts.iter().filter(|(name, _)| is_searched(*name)) {
             further.add(attribute, &mut IdFinder::search_text(text));
         }
-        let found: SmallVec<[_; 32]> = self.list().chain(further.list()).collect();
+        let found: SmallVec<_, 32> = self.list().chain(further.list()).collect();
         let rules = ReferringType::new(address.mode, resource_type);
         let Mentions { all, mut stored } = list_mentions(address, &rules, &found, interner);
         if address.mode == Mode::Managed {
@@ -138,7 +138,7 @@ impl CandidateMentions {
     }
 }
 
-type MentionList = SmallVec<[Mention; 8]>;
+type MentionList = SmallVec<Mention, 8>;
 
 #[derive(Default)]
 struct Mentions {

@@ -47,7 +47,7 @@ pub(super) fn hide(
     let known = ResourceType::find(&address.resource_type);
     // A key in the Terraform identity is sensitive if the attribute that it mirrors is.
     for (name, value) in attributes.named_texts_mut() {
-        let path: SmallVec<[_; 3]> = known.attribute_of_key(name).split('.').collect();
+        let path: SmallVec<_, 3> = known.attribute_of_key(name).split('.').collect();
         if !value.is_empty() && is_sensitive(&path) {
             *value = SENSITIVE.into();
         }

@@ -98,7 +98,7 @@ impl Evaluator<'_> {
     }
 
     fn eval_path(&self, expression: &Expression, frame: Frame<'_>) -> EvalResult {
-        let mut names: SmallVec<[&str; 4]> = SmallVec::new();
+        let mut names: SmallVec<&str, 4> = SmallVec::new();
         let mut root = expression;
         while let ExpressionKind::Attribute(source, name) = &root.kind {
             names.push(&name.text);

@@ -374,9 +374,9 @@ fn arguments<'a>(object: &'a Object<'a>) -> impl Iterator<Item = &'a ObjectProp<
 
 /// Returns the object in `value`, or all objects in an array. An array declares several blocks with
 /// the same labels.
-fn objects<'a>(value: &'a Value<'a>) -> SmallVec<[&'a Object<'a>; 1]> {
+fn objects<'a>(value: &'a Value<'a>) -> SmallVec<&'a Object<'a>, 1> {
     match value {
-        Value::Object(object) => SmallVec::from_buf([object]),
+        Value::Object(object) => SmallVec::from([object]),
         Value::Array(array) => array.elements.iter().flat_map(objects).collect(),
         _ => SmallVec::new(),
     }

@@ -11,7 +11,6 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use gantrycd_base::files::canonical_path;
-use gantrycd_base::pool::require_threads;
 use gantrycd_inputs::project::normalize;
 use notify::{EventKind, RecommendedWatcher, RecursiveMode, Watcher as _};
 use parking_lot::Mutex;
@@ -184,9 +183,6 @@ impl DirectoryWatcher {
                 session.file_events.add_watcher_event(changes);
             }
         };
-        // Check this first, because `notify` ignores a failure to spawn its thread and then panics
-        // on the first watch.
-        require_threads(1).map_err(|refused| notify::Error::generic(&refused.to_string()))?;
         notify::recommended_watcher(on_event)
     }
 }

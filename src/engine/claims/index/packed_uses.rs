@@ -65,7 +65,7 @@ impl PackedUses {
         let mut bytes = Vec::new();
         for used in uses {
             let start = bytes.len() as u32;
-            bytes = postcard::to_extend(&(&used.id, &used.address, &used.role), bytes)
+            postcard::to_extend(&(&used.id, &used.address, &used.role), &mut bytes)
                 .expect("a vector takes any bytes");
             let realm = *positions.entry(&used.realm).or_insert_with(|| {
                 realms.push(used.realm.clone());

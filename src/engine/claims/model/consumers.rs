@@ -25,7 +25,7 @@ const MIN_SHARED: usize = 32;
 pub struct AffectedConsumers {
     list: Arc<[AffectedConsumer]>,
     /// The selected ranges of `list`, in ascending order.
-    ranges: SmallVec<[Range<usize>; 2]>,
+    ranges: SmallVec<Range<usize>, 2>,
 }
 
 impl AffectedConsumers {

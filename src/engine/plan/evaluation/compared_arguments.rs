@@ -26,7 +26,7 @@ pub(crate) struct ArgumentReading {
     pub configured: ConfiguredArgument,
     /// The values that refer to other resources' IDs. These are only found by an evaluation from
     /// [`Evaluation::with_references`].
-    pub references: SmallVec<[IdReference; 1]>,
+    pub references: SmallVec<IdReference, 1>,
     /// The combined marks of the argument's unknown parts, or `None` if it has none.
     pub unknown: Option<Marks>,
 }

@@ -144,7 +144,7 @@ impl StackContext {
     pub(crate) fn list_recorded_arguments(
         &self,
         row: &StateRow,
-    ) -> impl Iterator<Item = (&'static ComparedArgument, SmallVec<[ValueDigest; 4]>)> {
+    ) -> impl Iterator<Item = (&'static ComparedArgument, SmallVec<ValueDigest, 4>)> {
         row.compared_arguments().filter_map(|(argument, recorded)| {
             let version = || self.provider_version(&row.address.resource_type);
             Some((argument.in_version(version)?, recorded))

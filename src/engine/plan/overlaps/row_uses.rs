@@ -50,7 +50,7 @@ use super::{StackConfiguration, values};
 
 pub(crate) use finder::OverlapFinder;
 
-type Keys = SmallVec<[OverlapKey; 1]>;
+type Keys = SmallVec<OverlapKey, 1>;
 
 /// A resource instance, with everything known about its next apply.
 pub(crate) struct OverlapRow<'a> {
@@ -94,14 +94,14 @@ struct RowReader<'a, 'c> {
     /// Whether a placeholder for a data source result was needed. See [`UseDetails::has_lookup`].
     has_lookup: Cell<bool>,
     /// The names of the arguments that make up the ID in the state.
-    id_arguments: OnceCell<SmallVec<[&'static str; 4]>>,
+    id_arguments: OnceCell<SmallVec<&'static str, 4>>,
     /// A cache of evaluated inputs, since a type's rules read the same few arguments repeatedly.
-    evaluated: RefCell<SmallVec<[(KeyInput, KeyValues<'a>); 4]>>,
+    evaluated: RefCell<SmallVec<(KeyInput, KeyValues<'a>), 4>>,
 }
 
 impl<'a> RowReader<'a, '_> {
     /// Adds a use for each key that the resource has under one rule, before or after the apply.
-    fn add_uses(&self, id: RuleId, uses: &mut SmallVec<[OverlapUse; 4]>) {
+    fn add_uses(&self, id: RuleId, uses: &mut SmallVec<OverlapUse, 4>) {
         let rule = id.rule();
         let action = self.row.resolved.change.action;
         // Exit early, since few resources that support an inline list actually set one.

@@ -389,8 +389,8 @@ fn has_duplicate_address(module: &Module, position: usize) -> bool {
 
 fn group_by_block(
     rows: &IndexSlice<RowId, [ResolvedRow]>,
-) -> FxHashMap<ResourceId, SmallVec<[&ResolvedRow; 2]>> {
-    let mut blocks: FxHashMap<_, SmallVec<_>> = FxHashMap::default();
+) -> FxHashMap<ResourceId, SmallVec<&ResolvedRow, 2>> {
+    let mut blocks: FxHashMap<_, SmallVec<_, _>> = FxHashMap::default();
     for row in rows {
         if let Some(id) = row.resource_id {
             blocks.entry(id).or_default().push(row);

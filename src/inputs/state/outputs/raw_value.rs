@@ -79,7 +79,7 @@ impl RawValue {
 
     /// Iterates over the value and everything nested in it.
     pub(super) fn walk(&self) -> impl Iterator<Item = &Self> {
-        let mut waiting = smallvec::SmallVec::<[&Self; 4]>::from_elem(self, 1);
+        let mut waiting = smallvec::SmallVec::<&Self, 4>::from([self]);
         std::iter::from_fn(move || {
             let value = waiting.pop()?;
             match value {

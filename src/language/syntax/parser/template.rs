@@ -28,7 +28,7 @@ enum Token {
 /// The tokens of a string or heredoc.
 #[derive(Default)]
 struct TemplateTokens {
-    list: SmallVec<[(Token, Span); 3]>,
+    list: SmallVec<(Token, Span), 3>,
     /// The decoded text of all literals, concatenated.
     buffer: CompactString,
     /// The start of the current literal, as offsets into the buffer and into the file.

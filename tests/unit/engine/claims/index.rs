@@ -35,7 +35,7 @@ fn index_rebuilt_from_serialized_entries_finds_the_same_conflicts() {
     let snapshot = Fixture::new(WORKSPACE).snapshot();
     let mut index = ClaimIndex::default();
     for stack in snapshot.stacks.plan_all().rev() {
-        let stored = postcard::to_allocvec(snapshot.claims.facts(stack.id)).unwrap();
+        let stored = postcard::to_vec(snapshot.claims.facts(stack.id)).unwrap();
         assert!(!String::from_utf8_lossy(&stored).contains("hunter2"));
         update_index(
             &mut index,
