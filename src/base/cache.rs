@@ -39,7 +39,7 @@ const DISABLE_VARIABLE: &str = "GANTRYCD_LS_NO_CACHE";
 /// How long a cache file can go unmodified before it is deleted, whichever workspace it belongs to.
 const MAX_AGE: Duration = DAY.saturating_mul(30);
 
-const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+const DAY: Duration = Duration::from_hours(24);
 
 static SOURCE_ID: OnceLock<&str> = OnceLock::new();
 

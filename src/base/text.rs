@@ -282,7 +282,7 @@ impl Source {
 
     /// Converts a byte offset to a line and column. Offsets past the end of the text are clamped.
     pub fn position(&self, offset: u32, encoding: Encoding) -> Position {
-        let offset = floor_char_boundary(&self.inner.text, offset);
+        let offset = self.inner.text.floor_char_boundary(offset as usize);
         let narrow = self.line_index().line_col(TextSize::new(offset as u32));
         let character = encoding
             .wide_encoding()
@@ -317,7 +317,7 @@ impl Source {
                     .map_or(position.character, |LineCol { col, .. }| col)
             }
         };
-        (start + floor_char_boundary(line, column)) as u32
+        (start + line.floor_char_boundary(column as usize)) as u32
     }
 
     /// Whether the zero-based `line` exists.
@@ -350,15 +350,6 @@ impl Source {
             _ => "\n",
         }
     }
-}
-
-/// Returns the last character boundary at or before byte `offset`.
-fn floor_char_boundary(text: &str, offset: u32) -> usize {
-    let mut offset = text.len().min(offset as usize);
-    while !text.is_char_boundary(offset) {
-        offset -= 1;
-    }
-    offset
 }
 
 /// Escapes control characters and bidirectional formatting characters, so that untrusted text can't

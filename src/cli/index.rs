@@ -27,7 +27,7 @@ use super::OutputFormat;
 
 /// The timeout is generous because listing a whole organization can take minutes, and one publisher
 /// may have to wait for another.
-const ANSWER_TIMEOUT: Duration = Duration::from_secs(60 * 60);
+const ANSWER_TIMEOUT: Duration = Duration::from_hours(1);
 
 /// Arguments of `index`.
 #[derive(clap::Args)]

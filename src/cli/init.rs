@@ -104,7 +104,7 @@ fn require_readable_settings(snapshot: &Snapshot) -> Result<(), InitError> {
             .symlink_metadata()
             .is_err(),
     };
-    is_readable.then_some(()).ok_or(InitError::Unreadable)
+    is_readable.ok_or(InitError::Unreadable)
 }
 
 /// Builds the proposal as if the directories that look like stacks had already been declared,

@@ -56,7 +56,7 @@ pub(super) fn run(arguments: &WorkspaceArgs) -> Result<ExitCode, String> {
     super::print(&lines.into_iter().collect::<String>())?;
     let step = coverage.recommend(&advisor);
     super::print_gaps(&coverage, coverage.messages_above(step.as_ref()));
-    let step = step.map(|step| step.to_string()).unwrap_or_default();
+    let step = step.map_or_default(|step| step.to_string());
     if !copies.is_empty() {
         let names = join_briefly(copies.len(), &copies);
         super::print_message(format!(

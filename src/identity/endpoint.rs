@@ -136,7 +136,7 @@ pub(super) fn public_address(url: &str) -> Option<String> {
     let (authority, path) = split_url(url);
     let port = authority.rsplit_once(':').map(|(_, port)| port);
     let port = port.filter(|it| !matches!(*it, "" | "80" | "443"));
-    let port = port.map(|it| format!(":{it}")).unwrap_or_default();
+    let port = port.map_or_default(|it| format!(":{it}"));
     Some(format!("{host}{port}{}", path.trim_end_matches('/')))
 }
 

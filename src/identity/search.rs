@@ -198,5 +198,5 @@ impl fmt::Display for Property {
 
 /// Removes a trailing dot, because a lookup finds a domain with or without it.
 pub fn to_attribute_form(value: &str) -> &str {
-    value.strip_suffix('.').unwrap_or(value)
+    value.trim_suffix('.')
 }

@@ -212,7 +212,7 @@ fn parse_term(text: &'static str) -> Result<TemplateTerm, FormError> {
 
 /// Wraps a string as a single known value, or returns no values for `None`.
 pub fn known<'a>(text: Option<impl Into<Cow<'a, str>>>) -> KeyValues<'a> {
-    text.map_or_else(KeyValues::new, |text| KeyValues::from([Some(text.into())]))
+    text.map_or_default(|text| KeyValues::from([Some(text.into())]))
 }
 
 pub fn unknown<'a>() -> KeyValues<'a> {

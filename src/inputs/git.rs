@@ -99,7 +99,7 @@ impl Git {
     pub fn read_text(&self, arguments: &[&str]) -> Result<String, GitFailure> {
         let output = self.command(arguments)?.output().map_err(GitFailure::Io)?;
         if output.status.success() {
-            return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
+            return Ok(String::from_utf8_lossy_owned(output.stdout));
         }
         let message = String::from_utf8_lossy(&output.stderr);
         Err(GitFailure::Failed {

@@ -273,7 +273,7 @@ struct ExternalSettings {
     path: Option<String>,
 }
 
-pub const YEAR: Duration = Duration::from_secs(365 * 24 * 60 * 60);
+pub const YEAR: Duration = Duration::from_hours(365 * 24);
 
 impl Default for StateSettings {
     fn default() -> Self {

@@ -309,7 +309,7 @@ impl Proposal {
             self.entry(directory, "").backend_environments = arguments.environments;
         }
         let own = self.settings.get(&StackSelector::new(&directory.name, ""));
-        let var_files = own.map(|it| it.var_files.clone()).unwrap_or_default();
+        let var_files = own.map_or_default(|it| it.var_files.clone());
         for (suffix, texts) in arguments.by_suffix {
             let settings = self.entry(directory, &suffix);
             settings.backend_config = texts;

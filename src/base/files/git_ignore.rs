@@ -57,7 +57,7 @@ pub fn find_ignored_directories<'a>(
             .pop_if(|(it, _)| !directory.starts_with(it))
             .is_some()
         {}
-        let mut rules = levels.last().map(|(_, it)| it.clone()).unwrap_or_default();
+        let mut rules = levels.last().map_or_default(|(_, it)| it.clone());
         let is_below_root = !root.starts_with(directory);
         rules.enter(directory, !is_below_root || has_git_files(directory));
         match (rules.is_ignored, is_below_root) {

@@ -59,7 +59,7 @@ pub fn relative(root: &Path, path: &Path) -> Box<str> {
     if let Some(plain) = strip_plain_root(root, path) {
         return plain.into();
     }
-    let relative = path.strip_prefix(root).unwrap_or(path);
+    let relative = path.trim_prefix(root);
     let parts: Vec<_> = relative
         .components()
         .map(|part| part.as_os_str().to_string_lossy())

@@ -22,7 +22,7 @@ impl<'a> RemoteUrl<'a> {
         Some(Self {
             scheme,
             host_and_port: authority.rsplit('@').next()?,
-            path: path.strip_suffix(".git").unwrap_or(path),
+            path: path.trim_suffix(".git"),
         })
     }
 

@@ -54,7 +54,7 @@ fn is_listed(url: &Uri, list: &str) -> bool {
 }
 
 fn matches_entry(host: &str, port: u16, entry: &str) -> bool {
-    let name = entry.strip_suffix(&format!(":{port}")).unwrap_or(entry);
+    let name = entry.trim_suffix(&format!(":{port}"));
     if entry == "*" {
         true
     } else if let Ok(ip) = host.parse::<IpAddr>() {

@@ -41,10 +41,7 @@ impl FileEncoding {
         const INVALID_BYTE: u8 = 0xff;
         let to_unit = match self {
             Self::Utf8 | Self::MarkedUtf8 => {
-                return bytes
-                    .strip_prefix(BYTE_ORDER_MARK.as_bytes())
-                    .unwrap_or(bytes)
-                    .into();
+                return bytes.trim_prefix(BYTE_ORDER_MARK.as_bytes()).into();
             }
             Self::Utf16Le => u16::from_le_bytes,
             Self::Utf16Be => u16::from_be_bytes,

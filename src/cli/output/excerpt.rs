@@ -30,12 +30,8 @@ impl Excerpt {
     pub(super) fn around(text: &str, span: Span) -> Self {
         let bytes = text.as_bytes();
         let span = span.range();
-        let earliest = (span.start.saturating_sub(MAX_CONTEXT)..span.start)
-            .find(|at| text.is_char_boundary(*at))
-            .unwrap_or(span.start);
-        let latest = (span.end..=text.len().min(span.end + MAX_CONTEXT))
-            .rfind(|at| text.is_char_boundary(*at))
-            .unwrap_or(span.end);
+        let earliest = text.ceil_char_boundary(span.start.saturating_sub(MAX_CONTEXT));
+        let latest = text.floor_char_boundary(span.end + MAX_CONTEXT);
         let start = memrchr(b'\n', &bytes[earliest..span.start]).map(|at| earliest + at + 1);
         let end = memchr(b'\n', &bytes[span.end..latest]).map(|at| span.end + at + 1);
         Self {

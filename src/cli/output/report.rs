@@ -63,9 +63,8 @@ impl<'a> CheckReport<'a> {
         let concerning =
             reviewed.map(|it| CoverageReport::for_review(&advisor, snapshot, Some(it)));
         let concerning = concerning.as_ref().unwrap_or(&coverage);
-        let unchecked = reviewed.map_or_else(UncheckedLines::default, |change| {
-            UncheckedLines::new(&advisor, snapshot, change)
-        });
+        let unchecked =
+            reviewed.map_or_default(|change| UncheckedLines::new(&advisor, snapshot, change));
         let since_gaps = workspace.review.iter().flat_map(|it| &it.summary.gaps);
         let mut gap_lines: Vec<_> = since_gaps.clone().cloned().collect();
         gap_lines.extend(concerning.lines_for_report(reviewed));
@@ -104,7 +103,7 @@ impl<'a> CheckReport<'a> {
             has_gaps,
             hides_edits,
             has_details,
-            touched: change.map_or_else(Vec::new, |change| change.touched),
+            touched: change.map_or_default(|change| change.touched),
             summary,
         }
     }

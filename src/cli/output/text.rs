@@ -105,9 +105,7 @@ fn snippet_groups<'a>(report: &CheckReport<'a>, problem: &Problem) -> Vec<Group<
         Severity::Hint => Level::HELP.with_name("hint"),
     };
     let sides = (!problem.is_summary()).then_some(&problem.parts[0]);
-    let locations = sides
-        .map(|sides| problem_locations(snapshot, problem, sides))
-        .unwrap_or_default();
+    let locations = sides.map_or_default(|sides| problem_locations(snapshot, problem, sides));
     let stand_in = problem.find_stand_in(snapshot);
     let show = |location: &Location, kind, label: Option<&str>| {
         let place = Place::new(snapshot, &location.path);

@@ -65,8 +65,7 @@ impl Analyzer {
         let mut upgrades = snapshot
             .merge
             .as_ref()
-            .map(|it| it.upgrades.clone())
-            .unwrap_or_default();
+            .map_or_default(|it| it.upgrades.clone());
         if is_first {
             // Clear the base, so that the tip's changes aren't mistaken for the user's edits.
             self.set_base(workspace, None);

@@ -359,7 +359,7 @@ impl StderrExcerpt {
     }
 
     fn text(&self) -> String {
-        String::from_utf8_lossy(&[&*self.first, &*self.last].concat()).into_owned()
+        String::from_utf8_lossy_owned([&*self.first, &*self.last].concat())
     }
 }
 

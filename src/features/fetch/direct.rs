@@ -59,7 +59,7 @@ pub(super) const MAX_DOWNLOADS: usize = 64;
 /// How many times an interrupted download is retried.
 const DOWNLOAD_RETRIES: usize = 2;
 
-const DENIAL_LIFETIME: Duration = Duration::from_secs(10 * 60);
+const DENIAL_LIFETIME: Duration = Duration::from_mins(10);
 
 /// The maximum number of pages to read from a listing.
 const MAX_PAGES: usize = 1000;

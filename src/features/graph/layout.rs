@@ -221,7 +221,7 @@ impl Layout {
 
     fn route_lines(&mut self, graph: &Graph, passed_columns: &BTreeMap<usize, Vec<Point>>) {
         for (at, dependency) in graph.dependencies.iter().enumerate() {
-            let passed = passed_columns.get(&at).map_or(&[][..], |points| points);
+            let passed = passed_columns.get(&at).map_or_default(Vec::as_slice);
             let route = self.route_between(dependency.reader, dependency.owner, passed);
             self.dependencies.push(route);
         }

@@ -60,7 +60,7 @@ pub(super) fn summary(graph: &Graph) -> String {
     }
     let mut stacks = count_noun(graph.stacks.len(), "stack");
     let without_state = graph.coverage.gap(GapReason::NoState);
-    let names = without_state.map_or(&[][..], |gap| &gap.stack_names);
+    let names = without_state.map_or_default(|gap| gap.stack_names.as_slice());
     let shown = (0..graph.stacks.len()).filter(|at| names.binary_search(&graph.name(*at)).is_ok());
     if let count @ 1.. = shown.count() {
         _ = write!(stacks, " ({count} without state)");
@@ -71,7 +71,7 @@ pub(super) fn summary(graph: &Graph) -> String {
         .filter(|it| !it.duplicates.is_empty());
     let pairs = count_noun(with_duplicates.count(), "pair");
     let harm = summarize_harms(graph.harms.iter().filter_map(Finding::harm));
-    let mut text = harm.map_or_else(String::new, |harm| format!("Next apply: {harm}. "));
+    let mut text = harm.map_or_default(|harm| format!("Next apply: {harm}. "));
     _ = write!(
         text,
         "{stacks}, {dependencies}, {pairs} of stacks with duplicates"
@@ -248,9 +248,7 @@ fn draw_stack(out: &mut String, graph: &Graph, at: usize, layout: &Layout) {
 /// Converts a route to SVG path data. The curve leaves and enters each point horizontally.
 fn path_data(route: &Route) -> String {
     let mut out = format!("M{:.1} {:.1}", route[0].x, route[0].y);
-    for hop in route.windows(2) {
-        let from = hop[0];
-        let to = hop[1];
+    for [from, to] in route.array_windows() {
         if from.y == to.y {
             _ = write!(out, "H{:.1}", to.x);
             continue;

@@ -141,7 +141,7 @@ impl<'a> Renamer<'a> {
                     continue;
                 };
                 for attribute in
-                    OutputSource::from_type(&kind.text).map_or(&[][..], OutputSource::attributes)
+                    OutputSource::from_type(&kind.text).map_or_default(OutputSource::attributes)
                 {
                     let route =
                         Route::new(["data", &kind.text, &name.text, attribute]).certain_if(false);

@@ -146,7 +146,7 @@ impl KeyMeaning {
     }
 
     fn new(key: &str) -> Self {
-        let all = split_words(key.strip_suffix("_all").unwrap_or(key));
+        let all = split_words(key.trim_suffix("_all"));
         let last = all.last().map_or("", CompactString::as_str);
         let mut words: Vec<_> = all.iter().map(|word| to_singular(word)).collect();
         let is_filler = |word: &CompactString| WORDS.fillers.contains(word.as_str());

@@ -100,7 +100,7 @@ fn normalize(text: &str) -> Option<&str> {
     if !(2..=MAX_LENGTH).contains(&text.len()) || !text.bytes().all(is_allowed) {
         return None;
     }
-    let mut name = text.strip_suffix("/32").unwrap_or(text);
+    let mut name = text.trim_suffix("/32");
     if let Some((start, rest)) = name.split_once(':') {
         // Reject timestamps, and ARNs that weren't recognized as IDs because no stack manages their
         // objects.

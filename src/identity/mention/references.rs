@@ -86,7 +86,7 @@ impl<'a> ReferringType<'a> {
     /// Looks up the rules for a type's attributes. For a block that isn't a resource, pass the
     /// provider's name as `resource_type`.
     pub fn new(mode: Mode, resource_type: &'a str) -> Self {
-        let name = resource_type.strip_suffix("_v1").unwrap_or(resource_type);
+        let name = resource_type.trim_suffix("_v1");
         let (provider, _) = name.split_once('_').unwrap_or((name, ""));
         Self {
             resource_type,

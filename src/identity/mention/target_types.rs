@@ -201,7 +201,7 @@ impl TypeWords {
         Self {
             types: [
                 WordHash::new(&meaning.words),
-                usual.map(WordHash::for_type).unwrap_or_default(),
+                usual.map_or_default(WordHash::for_type),
             ],
             last_two_words,
             last_word,

@@ -45,12 +45,8 @@ impl FileMistake {
     /// Locates an error by the position of `word` within `text`. Falls back to the start of the
     /// file if `word` isn't a slice of `text`.
     pub(super) fn at_word(text: &str, (word, message): WrongWord) -> Self {
-        let start = word.as_ptr().addr().wrapping_sub(text.as_ptr().addr());
-        let span = if start < text.len() {
-            Span::new(start, start + word.len())
-        } else {
-            Span::empty_at(0)
-        };
+        let span =
+            (text.substr_range(word)).map_or(Span::empty_at(0), |it| Span::new(it.start, it.end));
         Self { span, message }
     }
 

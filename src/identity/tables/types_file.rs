@@ -63,7 +63,7 @@ impl TypesFile {
                 let name = &*format!("{family}{ending}").leak();
                 let written = self.types.remove(name);
                 let source = move || {
-                    let mut row = written.map(|source| source()).unwrap_or_default();
+                    let mut row = written.map_or_default(|source| source());
                     let for_family = |rule: &OverlapRule| rule.for_family(family, key);
                     row.overlaps.extend(common.overlaps.iter().map(for_family));
                     row.noun = row.noun.or(common.noun);

@@ -89,7 +89,7 @@ pub(super) fn parse_allow_comments(file: &ConfigFile) -> Box<[AllowComment]> {
     } else {
         None
     };
-    let comments = syntax.map(|it| it.comments()).unwrap_or_default();
+    let comments = syntax.map_or_default(|it| it.comments());
     let mut found: Box<[AllowComment]> = (0..comments.len())
         .filter_map(|index| parse(file, &comments[index], &comments[index + 1..]))
         .collect();

@@ -122,7 +122,7 @@ impl GithubRepository {
                 if !file.is_some_and(|file| file.is_complete()) {
                     inputs.unknown_sources.insert(UnknownSource::Options);
                 }
-                let body = file.map(|file| file.top_level()).unwrap_or_default();
+                let body = file.map_or_default(|file| file.top_level());
                 inputs.set_by_files.extend(
                     body.attributes
                         .iter()

@@ -90,9 +90,7 @@ impl RemoteSource {
         let inner = self.subdirectory.split('/').filter(|step| *step != ".");
         let steps = address.split(['/', ':']).filter(|step| !step.is_empty());
         let steps = steps.chain(inner);
-        steps
-            .map(|step| step.strip_suffix(".git").unwrap_or(step))
-            .collect()
+        steps.map(|step| step.trim_suffix(".git")).collect()
     }
 }
 

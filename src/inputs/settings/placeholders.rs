@@ -60,7 +60,7 @@ fn parse_placeholder(placeholder: &str) -> Option<ValuePart<'static>> {
     let range = match placeholder {
         ENVIRONMENT_PLACEHOLDER => return Some(ValuePart::Environment),
         "{directory}" => "1..",
-        _ => placeholder.strip_prefix("{directory:")?.strip_suffix('}')?,
+        _ => placeholder.strip_circumfix("{directory:", '}')?,
     };
     let (first, last) = match range.split_once("..") {
         Some((first, "")) => (first, "-1"),

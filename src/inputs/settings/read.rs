@@ -94,8 +94,7 @@ impl Settings {
         let mut settings = Self::from_values(validator.read_body(keys, &body));
         settings.locations = validator.spans.into_keys().map(|it| (it, None)).collect();
         let variables = json.get("variables").map(json_to_value);
-        settings.variables =
-            variables.map_or_else(Default::default, |value| value.entries().into());
+        settings.variables = variables.map_or_default(|value| value.entries().into());
         let errors = file
             .syntax_errors()
             .iter()

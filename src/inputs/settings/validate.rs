@@ -302,8 +302,7 @@ impl<'a> SettingsValidator<'a> {
 
     fn report(&mut self, span: Span, title: &str) -> &mut SettingsProblem {
         let problem = SettingsProblem::new(self.file.source(), span, title);
-        self.problems.push(problem);
-        self.problems.last_mut().expect("it was just added")
+        self.problems.push_mut(problem)
     }
 
     fn text(&self, span: Span) -> &'a str {

@@ -53,7 +53,7 @@ impl PropertySources<'_> {
             let own = (self.tags)(scheme.own);
             let default = scheme
                 .all
-                .map_or(&[][..], self.tags)
+                .map_or_default(self.tags)
                 .iter()
                 .filter(|tag| own.iter().all(|own| own.name != tag.name));
             properties.extend(own.iter().map(with_kind(PropertyKind::Tag)));

@@ -73,7 +73,7 @@ fn relative_value(from: &Path, to: &Path) -> Value {
     let common = pairs.take_while(|(a, b)| a == b).count();
     let up = from.components().skip(common).map(|_| Component::ParentDir);
     let path: PathBuf = up.chain(to.components().skip(common)).collect();
-    if path.as_os_str().is_empty() {
+    if path.is_empty() {
         return Value::text(".");
     }
     Value::path(&path)

@@ -115,11 +115,11 @@ fn find_hook_gap(command: &Value) -> Option<UnitGap> {
 /// Whether a cloud CLI command may download files into the module. `None` represents an unknown
 /// argument.
 fn may_download(words: &[Option<&str>]) -> bool {
-    words.windows(2).any(|pair| match pair[1] {
+    words.array_windows().any(|[previous, word]| match word {
         Some(word) => {
-            DOWNLOAD_COMMANDS.contains(&word) || is_module_input(file_name(Path::new(word)))
+            DOWNLOAD_COMMANDS.contains(word) || is_module_input(file_name(Path::new(word)))
         }
-        None => pair[0].is_none_or(|option| !ACCOUNT_OPTIONS.contains(&option)),
+        None => previous.is_none_or(|option| !ACCOUNT_OPTIONS.contains(&option)),
     })
 }
 

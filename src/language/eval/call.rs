@@ -26,7 +26,7 @@ use crate::syntax::{Call, Expression, ExpressionKind};
 impl Evaluator<'_> {
     pub(super) fn eval_call(&self, call: &Call, span: Span, frame: Frame<'_>) -> EvalResult {
         let name = &*call.name.text;
-        let name = name.strip_prefix("core::").unwrap_or(name);
+        let name = name.trim_prefix("core::");
         match name {
             "try" | "can" if call.expands_last => return Ok(self.unsupported()),
             "try" => return Ok(join_peers(name, self.eval_try(&call.arguments, frame)?)),

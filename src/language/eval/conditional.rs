@@ -63,7 +63,7 @@ impl Branch {
 /// it isn't taken.
 pub(super) fn sensitive_mark(branch: &EvalResult) -> Marks {
     let value = branch.as_ref();
-    value.map_or(Marks::default(), |value| value.marks.only_sensitive())
+    value.map_or_default(|value| value.marks.only_sensitive())
 }
 
 impl Evaluator<'_> {

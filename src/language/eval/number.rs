@@ -47,7 +47,7 @@ impl Number {
     /// can't represent it, as with negative zero, infinity or too many digits. An error means that
     /// it is certainly not a number.
     pub(super) fn parse(text: &str) -> Result<Option<Self>, EvalError> {
-        let unsigned = text.strip_prefix(['-', '+']).unwrap_or(text);
+        let unsigned = text.trim_prefix(['-', '+']);
         if !unsigned.starts_with(|c: char| c.is_ascii_digit() || c == '.') {
             let is_infinity = matches!(unsigned, "Inf" | "inf");
             return if is_infinity {

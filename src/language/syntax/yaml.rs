@@ -503,7 +503,7 @@ fn read_scalar(text: Cow<str>, style: ScalarStyle, tag: Option<&Tag>, span: Span
 /// Whether `text` is a decimal number. Infinity, hexadecimal and octal numbers aren't expected in
 /// configuration, so they are read as strings.
 fn is_number(text: &str) -> bool {
-    let digits = text.strip_prefix('-').unwrap_or(text);
+    let digits = text.trim_prefix('-');
     digits.starts_with(|first: char| first.is_ascii_digit()) && text.parse::<f64>().is_ok()
 }
 

@@ -111,7 +111,7 @@ impl SessionLog {
     pub(crate) fn record_received(&self, message: &Result<Value, InvalidMessage>) {
         match message {
             Ok(message) => {
-                let id = message.get("id").map(Value::to_string).unwrap_or_default();
+                let id = message.get("id").map_or_default(Value::to_string);
                 match message.get("method") {
                     Some(Value::String(method)) => {
                         self.write_log(format_args!("received {method} {id}"));

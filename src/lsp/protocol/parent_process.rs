@@ -19,7 +19,7 @@ pub(crate) async fn wait_for_exit(id: u32) {
 pub(crate) fn is_running(id: u32) -> bool {
     // The format is `pid (name) state …`, where the name can contain arbitrary bytes.
     let stat = match std::fs::read(format!("/proc/{id}/stat")) {
-        Ok(stat) => String::from_utf8_lossy(&stat).into_owned(),
+        Ok(stat) => String::from_utf8_lossy_owned(stat),
         Err(error) => return error.kind() != std::io::ErrorKind::NotFound,
     };
     let state = stat.rsplit_once(')').map(|(_, rest)| rest.trim_start());

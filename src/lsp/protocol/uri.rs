@@ -75,7 +75,7 @@ pub(crate) fn uri_of(path: &Path) -> Option<Uri> {
 }
 
 fn windows_uri(path: &str) -> String {
-    let path = path.strip_prefix(r"\\?\").unwrap_or(path);
+    let path = path.trim_prefix(r"\\?\");
     let (start, path) = match path.strip_prefix(r"\\") {
         Some(share) => ("file://", share),
         None => ("file:///", path),

@@ -72,7 +72,7 @@ fn hover_with(
 ) -> Option<lsp::Hover> {
     let link = |target: &Location| {
         let uri = file.link(target);
-        uri.map_or(String::new(), |uri| uri.as_str().to_owned())
+        uri.map_or_default(|uri| uri.as_str().to_owned())
     };
     let settings = &file.view.editor_settings;
     let hover = find(file.snapshot, settings, &file.path, offset, &link)?;

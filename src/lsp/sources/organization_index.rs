@@ -35,7 +35,7 @@ use workspace_answers::WorkspaceAnswers;
 const EDIT_DELAY: Duration = Duration::from_secs(2);
 
 /// The age after which an answer is requested again, the next time the task is woken by activity.
-const MAX_ANSWER_AGE: Duration = Duration::from_secs(10 * 60);
+const MAX_ANSWER_AGE: Duration = Duration::from_mins(10);
 
 /// The longest that an LSP request waits for the index.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(15);

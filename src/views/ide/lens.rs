@@ -100,7 +100,7 @@ pub fn lens(snapshot: &Snapshot, path: &Path, start: u32, relation: RowRelation)
         relation,
         only_stack: None,
         title,
-        targets: here.map(|lens| lens.targets).unwrap_or_default(),
+        targets: here.map_or_default(|lens| lens.targets),
         link: related.iter().find_map(|it| it.row.url()),
     })
 }

@@ -198,9 +198,7 @@ fn find_losses(snapshot: &Snapshot, stacks: &BTreeSet<StackId>) -> Vec<MoveLoss>
         let loses_data = lost.first()?.is_irreplaceable();
         let addresses = quote_briefly(lost.len(), lost.iter().map(|it| &it.new_address));
         let revision = snapshot.base_of(found.from);
-        let since = revision.map_or(String::new(), |name| {
-            format!(" --since {}", shell_word(name))
-        });
+        let since = revision.map_or_default(|name| format!(" --since {}", shell_word(name)));
         let message = format!(
             "the move from {} to {} is unfinished, so applying them in either order destroys \
              {addresses}; run `gantrycd-ls finish-move{since}`",

@@ -213,9 +213,7 @@ impl<'a> Explanation<'a> {
                 }
                 None => linked_to_address(snapshot, target.stack, address),
             },
-            other_realms: report
-                .as_ref()
-                .map_or_else(Vec::new, |it| it.other_realms()),
+            other_realms: report.as_ref().map_or_default(|it| it.other_realms()),
             report,
             findings: Vec::new(),
         };

@@ -201,8 +201,7 @@ impl<'a> ResourceQuery<'a> {
     /// inside one.
     fn describe_unread_module(&self) -> Option<String> {
         self.stacks().find_map(|stack| {
-            let rest = self.text.strip_prefix(&format!("{}/", stack.name));
-            let text = rest.unwrap_or(self.text);
+            let text = self.text.trim_prefix(&format!("{}/", stack.name));
             // A module call does not parse as an address, so append a placeholder resource.
             let address = Address::parse(text).filter(|it| !it.module.steps().is_empty());
             let address = address.or_else(|| Address::parse(&format!("{text}.any.name")))?;

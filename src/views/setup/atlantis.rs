@@ -30,8 +30,7 @@ pub(super) fn read_runs(snapshot: &Snapshot, proposal: &mut Proposal) -> Vec<Pip
         Ok(settings) => {
             let projects = settings
                 .get("projects")
-                .map(Expression::elements)
-                .unwrap_or_default();
+                .map_or_default(Expression::elements);
             projects
                 .iter()
                 .filter_map(|it| read_project(snapshot, &settings, it))

@@ -459,10 +459,7 @@ impl<'a> BackendSearch<'a> {
         optional: &BTreeSet<&Path>,
     ) -> Result<FileSet, FileQuestion> {
         let directory = self.directory.path;
-        let first = files
-            .first()
-            .map(|it| path_from(directory, it))
-            .unwrap_or_default();
+        let first = files.first().map_or_default(|it| path_from(directory, it));
         let patterns = wildcard_patterns(&first).into_iter().filter_map(|pattern| {
             let matches = self
                 .repository

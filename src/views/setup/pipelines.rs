@@ -159,7 +159,7 @@ fn find_computed_directories(
             .filter(has_steps)
             .find(|it| it.name == name)?;
         let path = relative(root, &stack.directory);
-        let steps = path.strip_prefix(start)?.strip_suffix(end)?;
+        let steps = path.strip_circumfix(start, end)?;
         let is_open = !backend.arguments.contains_key(name) || backend.text(name) == Some("");
         (is_open && stack.directory.starts_with(root))
             .then(|| (stack.directory.to_path_buf(), steps.to_owned()))

@@ -146,7 +146,7 @@ fn write_blocks(
 /// Finds block labels that match exactly the given stacks, avoiding labels that already have
 /// `scopes`.
 fn find_labels(snapshot: &Snapshot, suffix: Option<&str>, stacks: &[&LazyStack]) -> Vec<String> {
-    let ending = suffix.map_or(String::new(), |suffix| format!("@{suffix}"));
+    let ending = suffix.map_or_default(|suffix| format!("@{suffix}"));
     let names = snapshot.stacks.ids().map(StackId::name);
     let index = LabelIndex::new(names.filter_map(|name| name.strip_suffix(&ending)));
     let wanted = stacks

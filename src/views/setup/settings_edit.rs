@@ -252,9 +252,7 @@ impl BlockEditor<'_> {
     /// by the new keys.
     fn body(&self, content: &BlockContent) -> String {
         let old = self.old_block(content);
-        let (text, keys) = old
-            .map(|it| (with_unix_line_ends(it.text), it.keys))
-            .unwrap_or_default();
+        let (text, keys) = old.map_or_default(|it| (with_unix_line_ends(it.text), it.keys));
         let mut body = match text.trim() {
             "" => String::new(),
             _ if text.contains('\n') => text.trim_end().to_owned(),

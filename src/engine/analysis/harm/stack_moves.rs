@@ -233,7 +233,7 @@ fn compare_stacks(
     }
     let revision = snapshot.revision.as_deref();
     let pasted = revision.and_then(|it| it.pasted.get(&(from, to)));
-    let pasted = pasted.map_or(&[][..], Vec::as_slice);
+    let pasted = pasted.map_or_default(Vec::as_slice);
     // Without state, every resource looks new. A stack that was split off consists mostly of blocks
     // that leave the old stack, whereas an example or another environment doesn't.
     let count_blocks =

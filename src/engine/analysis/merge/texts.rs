@@ -46,7 +46,7 @@ pub(super) fn merge_texts(path: &Path, texts: [&str; 3]) -> MergedText {
     }
     let files = texts.map(|text| {
         // Ensure a final newline, because another block may be appended after the last one.
-        let text = format!("{}\n", text.strip_suffix('\n').unwrap_or(text));
+        let text = format!("{}\n", text.trim_suffix('\n'));
         ConfigFile::parse(path.into(), Source::new(&text))
     });
     let blocks = files.each_ref().map(split_blocks);

@@ -58,7 +58,7 @@ impl ChangedFiles {
             }
             if is_loaded && !is_module_file(path) {
                 let [old, new] =
-                    [files.old, files.new].map(|it| it.map(list_definitions).unwrap_or_default());
+                    [files.old, files.new].map(|it| it.map_or_default(list_definitions));
                 let names = old.keys().chain(new.keys());
                 let edited = names.filter(|name| old.get(*name) != new.get(*name));
                 edited_names.insert(path.clone(), edited.cloned().collect());
@@ -186,8 +186,7 @@ fn declares_resources(file: &ConfigFile) -> bool {
 }
 
 fn has_same_code(old: Option<&ConfigFile>, new: Option<&ConfigFile>) -> bool {
-    let [old, new] =
-        [old, new].map(|file| file.map_or_else(String::new, |it| without_spaces(&it.code())));
+    let [old, new] = [old, new].map(|file| file.map_or_default(|it| without_spaces(&it.code())));
     old == new
 }
 

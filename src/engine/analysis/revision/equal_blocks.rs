@@ -115,7 +115,7 @@ pub(super) fn find_pasted_blocks(
                 continue;
             };
             for key in list_keys(new, search.has_import(new)) {
-                let mut origins = by_key.get(&key).map_or(&[][..], Vec::as_slice);
+                let mut origins = by_key.get(&key).map_or_default(Vec::as_slice);
                 if !Limit::MoveOrigins.allows(origins.len()) {
                     let may_move = origins
                         .iter()

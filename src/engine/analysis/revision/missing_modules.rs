@@ -23,7 +23,7 @@ impl OlderSnapshot {
         self.diff.stacks.iter().copied().filter(|id| {
             let successor = self.revision.successor(*id);
             let new = successor.and_then(|it| self.current.stacks.get_lazy(it));
-            let counted = new.map(|it| list_missing_modules(it)).unwrap_or_default();
+            let counted = new.map_or_default(|it| list_missing_modules(it));
             let old = self.snapshot.stacks.get_lazy(*id);
             old.is_some_and(|it| !list_missing_modules(it).is_subset(&counted))
         })

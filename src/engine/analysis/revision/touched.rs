@@ -404,9 +404,9 @@ impl<'a> UserSearch<'a> {
     /// Lists the objects that the edited resource is part of, such as the security group that
     /// contains a rule.
     fn list_parents(&self, edit: &ResourceEdit) -> impl Iterator<Item = &RowId> {
-        let uses = edit.row.map_or(&[][..], |row| {
-            overlap_uses_of_row(&self.stack.overlap_uses, row)
-        });
+        let uses = edit
+            .row
+            .map_or_default(|row| overlap_uses_of_row(&self.stack.overlap_uses, row));
         // Require that the cloud deletes the resource along with its parent. A subnet is inside a
         // VPC too, but it is a separate object.
         let parts = uses

@@ -336,7 +336,7 @@ impl EditAudit<'_> {
         };
         let [before, after] = [old, new].map(|stack| {
             let gap = stack.outline.coverage.gaps.get(&GapReason::UnknownValue);
-            gap.map(|gap| gap.causes.clone()).unwrap_or_default()
+            gap.map_or_default(|gap| gap.causes.clone())
         });
         let was_declared = |name: &str| {
             old.module()

@@ -69,9 +69,6 @@ impl Merge {
 
 impl Snapshot {
     pub(crate) fn merged_files(&self) -> FileVersions {
-        self.merge
-            .as_ref()
-            .map(|it| it.files.clone())
-            .unwrap_or_default()
+        self.merge.as_ref().map_or_default(|it| it.files.clone())
     }
 }

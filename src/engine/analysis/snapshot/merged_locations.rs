@@ -65,11 +65,7 @@ impl Snapshot {
         let source = snapshot
             .source(&location.path)
             .or_else(|| self.source(&location.path));
-        [span.start, span.end].map(|at| {
-            source
-                .map(|it| it.position(at, encoding))
-                .unwrap_or_default()
-        })
+        [span.start, span.end].map(|at| source.map_or_default(|it| it.position(at, encoding)))
     }
 
     fn move_span(

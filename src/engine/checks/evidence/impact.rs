@@ -46,7 +46,7 @@ impl Impact {
             can_add_removed_block: is_deletion && can_forget(snapshot.stacks.plan(stack)),
             is_emptied: conflict.is_some_and(|it| it.harm == Some(Harm::Breaks) && is_emptied(it)),
             root_cause,
-            consumer_nouns: conflict.map_or_else(Vec::new, |it| list_consumer_nouns(snapshot, it)),
+            consumer_nouns: conflict.map_or_default(|it| list_consumer_nouns(snapshot, it)),
         }
     }
 }

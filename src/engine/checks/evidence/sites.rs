@@ -188,8 +188,7 @@ fn to_site(
         likelihood: source.likelihood,
 
         impact: Some(impact.clone()),
-        other_calls: other_calls
-            .map_or_else(Vec::new, |(it, row)| find_other_calls(snapshot, it, row)),
+        other_calls: other_calls.map_or_default(|(it, row)| find_other_calls(snapshot, it, row)),
     })
 }
 

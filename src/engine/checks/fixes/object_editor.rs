@@ -85,7 +85,7 @@ impl<'a> ObjectEditor<'a> {
         let start = key.start as usize;
         let end = entry.value.span.end as usize;
         let after_value = text[end..].trim_start_matches([' ', '\t']);
-        let after_comma = after_value.strip_prefix(',').unwrap_or(after_value);
+        let after_comma = after_value.trim_prefix(',');
         let rest = after_comma.trim_start_matches([' ', '\t']);
         let ends_line = rest.starts_with('\n') || rest.starts_with("\r\n");
         if indent_before(self.source, key.start).is_none() || !ends_line {

@@ -218,9 +218,7 @@ fn can_rename(snapshot: &Snapshot, location: &Location, name: &str) -> bool {
         .map(|name| Location::new(&name, location.span))
         .collect();
     let file = snapshot.file(&location.path);
-    let stacks = file
-        .map(|file| snapshot.stacks_of(file))
-        .unwrap_or_default();
+    let stacks = file.map_or_default(|file| snapshot.stacks_of(file));
     let mut reads = stacks.into_iter().flat_map(|stack| {
         let stack = snapshot.stacks.plan(stack);
         locations

@@ -159,7 +159,7 @@ impl Entry {
         files.extend(links.filter(|link| {
             let users = snapshot
                 .file(link)
-                .map_or(&[][..], |file| snapshot.nodes_of_file(file));
+                .map_or_default(|file| snapshot.nodes_of_file(file));
             stacks.is_empty() || users.iter().any(|user| stacks.contains(&user.stack))
         }));
         files

@@ -189,7 +189,7 @@ impl FindingStore {
         let files = self
             .files_of_source
             .get(source)
-            .map_or(&[][..], Vec::as_slice);
+            .map_or_default(Vec::as_slice);
         let findings = files
             .first()
             .and_then(|path| self.by_source.get(path)?.get(source));

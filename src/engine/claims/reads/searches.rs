@@ -96,9 +96,7 @@ pub fn owners_found_by(claims: &ClaimIndex, reader: RowRef) -> BTreeSet<RowRef> 
         .results
         .iter()
         .find(|result| result.row == reader.row);
-    result
-        .map(|it| found_owners(claims, reader.stack, it))
-        .unwrap_or_default()
+    result.map_or_default(|it| found_owners(claims, reader.stack, it))
 }
 
 pub fn unexamined_searched_stacks(claims: &ClaimIndex) -> Vec<StackId> {

@@ -164,9 +164,10 @@ pub(crate) fn as_user<'a>(
     if !claims.has_stack(used.user.stack) || !can_use_id(claims, used.user, owner, row, wanted.id) {
         return None;
     }
-    let recorded = used.user.row.map_or(&[][..], |row| {
-        claims.facts(used.user.stack).ids.mentions_of_row(row)
-    });
+    let recorded = used
+        .user
+        .row
+        .map_or_default(|row| claims.facts(used.user.stack).ids.mentions_of_row(row));
     let mut ids = recorded
         .iter()
         .map(|it| &it.mention)

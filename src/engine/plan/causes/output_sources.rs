@@ -27,7 +27,7 @@ use super::suspects::{FileLookup, RecordedFact, SuspectSearch, keep_strongest};
 /// Returns the keys that the next apply removes from an output, at any depth. The cached state only
 /// stores their hashes.
 pub fn find_lost_keys(stack: &Stack, name: &str) -> Vec<KeyHash> {
-    find_difference(stack, name).map_or_else(Vec::new, |it| it.lost_keys)
+    find_difference(stack, name).map_or_default(|it| it.lost_keys)
 }
 
 fn find_difference(stack: &Stack, name: &str) -> Option<ShapeDifference> {

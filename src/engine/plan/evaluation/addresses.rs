@@ -186,9 +186,7 @@ pub(super) fn opaque_address(
 /// may already end with the owner, which isn't repeated.
 fn with_owner(server: &str, owner: &str) -> Arc<str> {
     let end = format!("/{owner}");
-    [server.strip_suffix(&end).unwrap_or(server), &end]
-        .concat()
-        .into()
+    [server.trim_suffix(&end), &end].concat().into()
 }
 
 /// Finds the cluster or server that an opaque address refers to. A template may add a scheme, a

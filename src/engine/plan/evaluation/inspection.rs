@@ -270,7 +270,7 @@ impl Evaluation<'_> {
             ModuleSymbol::Output(name) => (name, module.outputs.get(name)),
             ModuleSymbol::Local(name) => (name, None),
         };
-        let marks = block.map(MergedBlock::secret_mark).unwrap_or_default();
+        let marks = block.map_or_default(MergedBlock::secret_mark);
         let sources = self.secret_sources(self.module_node(*instance));
         sources.hide_in_symbol(symbol, value.mark_secrets_by_name(name).with_marks(marks))
     }

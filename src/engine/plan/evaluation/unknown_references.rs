@@ -46,9 +46,7 @@ impl EvaluationScope<'_> {
             return Marks::default();
         }
         let unknown = self.find_reason(root, names, span);
-        unknown
-            .map(|it| self.collect_unknown(it))
-            .unwrap_or_default()
+        unknown.map_or_default(|it| self.collect_unknown(it))
     }
 
     pub(super) fn collect_unknown(&self, unknown: UnknownReference) -> Marks {

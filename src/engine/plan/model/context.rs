@@ -75,12 +75,8 @@ impl StackContext {
             observed_types: observed_types
                 .unwrap_or_else(|| observe_types(records.unpack_all()).into()),
             records,
-            state_placement: before
-                .map(|it| it.state_placement.clone())
-                .unwrap_or_default(),
-            state_query_cache: before
-                .map(|it| it.state_query_cache.clone())
-                .unwrap_or_default(),
+            state_placement: before.map_or_default(|it| it.state_placement.clone()),
+            state_query_cache: before.map_or_default(|it| it.state_query_cache.clone()),
             input,
             toolchain: Arc::default(),
             provider_versions: Arc::default(),

@@ -111,7 +111,7 @@ impl Uncertainty {
     }
 
     pub fn for_syntax_error(stack: &StackInput, file: &Path) -> Self {
-        let file = file.strip_prefix(&stack.root).unwrap_or(file);
+        let file = file.trim_prefix(&stack.root);
         Self::SyntaxError(path_text(file).into())
     }
 

@@ -551,7 +551,7 @@ fn has_export(text: &str, exports: &BTreeSet<String>) -> bool {
 fn may_have_reference(text: &str, root: &str, name: &str) -> bool {
     text.match_indices(root).any(|(start, _)| {
         let rest = &text[start + root.len()..];
-        let rest = rest.strip_prefix('.').unwrap_or(rest);
+        let rest = rest.trim_prefix('.');
         rest.starts_with(name) || !rest.starts_with(|c: char| c.is_alphanumeric() || c == '_')
     })
 }

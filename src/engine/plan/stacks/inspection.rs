@@ -32,9 +32,7 @@ impl LazyStack {
         let context = self.evaluation_context();
         let evaluation =
             (self.tree.as_ref()).map(|tree| Evaluation::new(tree, &self.input_variables, &context));
-        evaluation
-            .map(|it| it.inspect(node, inspected, unit_inputs, limit))
-            .unwrap_or_default()
+        evaluation.map_or_default(|it| it.inspect(node, inspected, unit_inputs, limit))
     }
 
     /// Completes the value of an expression in the stack's Terragrunt unit, so that it matches what

@@ -237,7 +237,7 @@ fn read_state(stack: &Stack) -> RecordedIds {
         }
         let mut place = places.find(row);
         if row.address.mode == Mode::Data {
-            place.parent = row.find_parent().map(Into::into).unwrap_or_default();
+            place.parent = row.find_parent().map_or_default(Into::into);
         }
         for (position, mention) in (0..).zip(&row.attributes.mentions) {
             // A resource that merely adopts an object doesn't own it, and still depends on the

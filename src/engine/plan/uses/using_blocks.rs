@@ -329,8 +329,7 @@ impl UsingBlock<'_> {
             BlockKind::Reader => Place {
                 parent: evaluations
                     .find_parent(address, self.block)
-                    .map(Into::into)
-                    .unwrap_or_default(),
+                    .map_or_default(Into::into),
                 ..evaluations.find_place(address, self.block)
             },
             BlockKind::UnreadCall if self.block.attribute("providers").is_none() => {

@@ -253,7 +253,7 @@ impl<'a> BlobContainer<'a> {
         let account = &self.account;
         // The string to sign has a line for each of eleven standard headers, from
         // `Content-Encoding` to `Range`. We only use the ninth, `If-None-Match`.
-        let condition = etag.map(|etag| format!("\"{etag}\"")).unwrap_or_default();
+        let condition = etag.map_or_default(|etag| format!("\"{etag}\""));
         let standard = format!("{}{condition}\n\n\n", "\n".repeat(8));
         let mut text = format!(
             "GET\n{standard}x-ms-date:{date}\nx-ms-version:{API_VERSION}\n/{account}{path}"

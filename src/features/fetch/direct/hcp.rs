@@ -284,7 +284,7 @@ impl<'a> HcpApi<'a> {
         arguments: &BackendArguments,
         host: &str,
     ) -> DirectResult<Self> {
-        let host = host.strip_suffix(":443").unwrap_or(host);
+        let host = host.trim_suffix(":443");
         let root = parse_url(&format!("https://{host}/"))?;
         if root.authority().is_none_or(|it| it != host) {
             return Err(DirectError::unsupported("`hostname` is not valid"));

@@ -18,7 +18,7 @@ const MARGIN: Duration = Duration::from_secs(15);
 
 /// The lifetime assumed for a token whose response has no expiry time we can read. Older versions
 /// of the Azure CLI only print a local time, but their tokens last at least five minutes.
-const ASSUMED_LIFETIME: Duration = Duration::from_secs(5 * 60);
+const ASSUMED_LIFETIME: Duration = Duration::from_mins(5);
 
 /// Credentials and their expiry time. Doesn't implement `Debug`, to keep them out of logs.
 pub(super) struct Login<T> {

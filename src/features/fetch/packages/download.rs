@@ -131,7 +131,7 @@ fn write_call(package: &Package) -> io::Result<TempDir> {
 fn read_stdout(stdout: &mut StdoutReader) -> String {
     let mut bytes = Vec::new();
     _ = stdout.take(MAX_STDOUT_BYTES).read_to_end(&mut bytes);
-    String::from_utf8_lossy(&bytes).into_owned()
+    String::from_utf8_lossy_owned(bytes)
 }
 
 /// Returns the path within the download that module sources are relative to. Returns `None` unless

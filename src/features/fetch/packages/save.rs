@@ -61,7 +61,7 @@ pub(super) fn save(
         // Move any existing copy out of the way. Usually there is none.
         _ = fs::rename(&target, unfinished.path().join("old"));
         // A concurrent download may have just stored the same files.
-        fs::rename(&copy, &target).or_else(|error| is_stored().then_some(()).ok_or(error))?;
+        fs::rename(&copy, &target).or_else(|error| is_stored().ok_or(error))?;
     }
     let record = PackageRecord::new(name, download.root, download.is_pinned, download.started_at);
     let path = PackageRecord::path(workspace, &download.package.key());

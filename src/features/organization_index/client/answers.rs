@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use super::IndexServer;
 
 /// How long an answer is kept if it isn't refreshed.
-const MAX_AGE: Duration = Duration::from_secs(30 * 24 * 60 * 60);
+const MAX_AGE: Duration = Duration::from_hours(30 * 24);
 
 /// The keys to look up in the organization index.
 #[derive(Default)]

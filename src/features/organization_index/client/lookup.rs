@@ -137,7 +137,7 @@ fn group(
     }
     let answered_at = SystemTime::now();
     keys.iter().map(move |key| {
-        let rows = groups.remove(key).map_or_else(Arc::default, |mut rows| {
+        let rows = groups.remove(key).map_or_default(|mut rows| {
             rows.sort_by(|a, b| order(a).cmp(&order(b)));
             rows.into()
         });

@@ -139,7 +139,7 @@ fn rows_to_publish(
                 object: used.subject.published_object().map(hide_caller),
                 details: RowDetails {
                     usage: used.usage,
-                    lifecycle: record.map(|it| lifecycle(&it.row)).unwrap_or_default(),
+                    lifecycle: record.map_or_default(|it| lifecycle(&it.row)),
                 },
                 address,
                 position: location.and_then(|location| position(snapshot, checkout, location)),

@@ -249,7 +249,7 @@ impl IndexQuestion {
         for (state, uses) in self.uses_by_state(answers) {
             let id = unused_id(&stacks, &uses[0].row.stack);
             let state = StateIdentity::elsewhere(id, state, self.compare(&uses[0].row));
-            let answered = |state: &[Box<str>]| outputs.get(state).map_or(&[][..], Vec::as_slice);
+            let answered = |state: &[Box<str>]| outputs.get(state).map_or_default(Vec::as_slice);
             stacks.insert(id, OtherStack::new(state, id, uses, answered));
         }
         let mut writers: BTreeMap<_, Vec<_>> = BTreeMap::new();

@@ -96,7 +96,7 @@ pub(super) fn read_init_options(
             &NamedUnknowns(variables),
         ))
     };
-    let start = working_directory.map(text).unwrap_or_default();
+    let start = working_directory.map_or_default(text);
     let further = variables.get("TF_CLI_ARGS_init");
     let further = further.map(|options| split_commands(&to_script(&options.text)).concat());
     let calls = find_terraform_calls(&expand_variables(&text(run), variables));

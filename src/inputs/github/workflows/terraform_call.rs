@@ -170,7 +170,7 @@ fn read_plan_or_apply(
             applied_plan = Some(argument.clone());
             continue;
         };
-        let option = option.strip_prefix('-').unwrap_or(option);
+        let option = option.trim_prefix('-');
         let (name, value) = match option.split_once('=') {
             Some((name, value)) => (name, Some(value)),
             None if OPTIONS_WITH_VALUE.contains(&option) => {

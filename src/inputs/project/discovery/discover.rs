@@ -103,15 +103,11 @@ impl<'a> FoundStack<'a> {
             is_declared: self.is_declared,
             root_module: self.module.map(|module| module.directory.clone()),
             unit: self.module.and(workspace.unit(&self.directory)).cloned(),
-            backend_files: in_directory
-                .map(|it| it.backend_files.for_stack(&origin))
-                .unwrap_or_default(),
-            backend_arguments: in_directory
-                .map(|it| {
-                    it.backend_files
-                        .arguments(workspace.layout.blocks_at(&self.directory), &origin)
-                })
-                .unwrap_or_default(),
+            backend_files: in_directory.map_or_default(|it| it.backend_files.for_stack(&origin)),
+            backend_arguments: in_directory.map_or_default(|it| {
+                it.backend_files
+                    .arguments(workspace.layout.blocks_at(&self.directory), &origin)
+            }),
             var_files: in_directory
                 .and_then(|_| workspace.layout.var_files(&origin, &self.directory)),
             siblings: in_directory.map_or(SiblingStacks::None, |it| it.siblings(&origin)),

@@ -82,7 +82,7 @@ impl SourcePattern {
 
     /// Whether the pattern rules out any directories, rather than matching all of them.
     pub(super) fn is_selective(&self) -> bool {
-        !self.parent.as_os_str().is_empty() || !self.end.is_empty()
+        !self.parent.is_empty() || !self.end.is_empty()
     }
 
     pub fn matches(&self, directory: &Path) -> bool {

@@ -48,12 +48,12 @@ impl ModuleTree {
                 refusals.insert(Refusal::RemovedButDeclared(from.to_string()));
             }
         }
-        for pair in self
+        for [previous, next] in self
             .distinct_modules()
-            .flat_map(|it| it.resources().windows(2))
+            .flat_map(|it| it.resources().array_windows())
         {
-            if let Some(first @ (_, resource_type, name)) = pair[0].base().resource()
-                && pair[1].base().resource() == Some(first)
+            if let Some(first @ (_, resource_type, name)) = previous.base().resource()
+                && next.base().resource() == Some(first)
             {
                 refusals.insert(Refusal::DeclaredTwice(format!("{resource_type}.{name}")));
             }

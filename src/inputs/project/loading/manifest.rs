@@ -181,6 +181,6 @@ pub(crate) fn allows_only_older(constraint: &str, version: &str) -> bool {
 
 fn version_numbers(version: &str) -> Option<Vec<u64>> {
     let version = version.trim();
-    let version = version.strip_prefix('v').unwrap_or(version);
+    let version = version.trim_prefix('v');
     version.split('.').map(|part| part.parse().ok()).collect()
 }

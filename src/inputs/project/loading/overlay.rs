@@ -49,9 +49,7 @@ impl Workspace {
     /// file are added, so that they follow their target.
     pub fn select_versions(&self, mut files: FileVersions) -> FileVersions {
         files.retain(|path, _| {
-            let below = path
-                .strip_prefix(self.top_directory_of(path))
-                .unwrap_or(path);
+            let below = path.trim_prefix(self.top_directory_of(path));
             let is_nested_settings =
                 path.ends_with(WORKSPACE_FILE) && below != Path::new(WORKSPACE_FILE);
             is_editable(path) && !is_skipped(below) && !is_nested_settings

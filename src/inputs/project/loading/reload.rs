@@ -436,7 +436,7 @@ pub fn reload_state_with(
     let is_first = old.is_none();
     let previous = match old {
         Some(old) if old.stamp == stamp && stamp.is_some() => return (old, StateChange::None),
-        old => old.map(|it| it.loaded).unwrap_or_default(),
+        old => old.map_or_default(|it| it.loaded),
     };
     Work::LoadedStates.add(1);
     let loaded = load(stamp, &previous);

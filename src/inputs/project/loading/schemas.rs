@@ -160,7 +160,7 @@ impl SchemaCache {
             .filter(|_| !self.schemas.is_empty());
         let locks: Vec<_> = locks.map(|it| it.join(".terraform.lock.hcl")).collect();
         let locks_changed = reload_changed(&mut self.lock_files, &locks, |path| {
-            path.parent().map(locked_providers).unwrap_or_default()
+            path.parent().map_or_default(locked_providers)
         });
         schemas_changed || locks_changed
     }

@@ -44,9 +44,7 @@ impl WorkspaceFile {
                 self.settings.clone()
             }
             (_, new) => {
-                let own = new
-                    .map(|file| Settings::read_file(file))
-                    .unwrap_or_default();
+                let own = new.map_or_default(|file| Settings::read_file(file));
                 Arc::new(match path.parent().filter(|it| *it != root) {
                     Some(nested) => own.nested_at(relative(root, nested), outer),
                     None => own,

@@ -146,9 +146,7 @@ fn replace(evaluator: &Evaluator<'_>, args: &[Value]) -> EvalResult {
     let whole = text(&args[0])?;
     let searched = text(&args[1])?;
     let by = text(&args[2])?;
-    let pattern = searched
-        .strip_prefix('/')
-        .and_then(|it| it.strip_suffix('/'));
+    let pattern = searched.strip_circumfix('/', '/');
     // Bound the result's length up front. Summed over all matches, each `$` group reference can
     // insert at most the entire input.
     let fits = |matches: usize, references: usize| {

@@ -70,13 +70,11 @@ pub(super) const FUNCTIONS: &[Function] = &[
     }),
     fixed("trimprefix", &[TEXT, TEXT], TEXT, |_, args| {
         let whole = text(&args[0])?;
-        let trimmed = whole.strip_prefix(text(&args[1])?);
-        Ok(Value::text(trimmed.unwrap_or(whole)))
+        Ok(Value::text(whole.trim_prefix(text(&args[1])?)))
     }),
     fixed("trimsuffix", &[TEXT, TEXT], TEXT, |_, args| {
         let whole = text(&args[0])?;
-        let trimmed = whole.strip_suffix(text(&args[1])?);
-        Ok(Value::text(trimmed.unwrap_or(whole)))
+        Ok(Value::text(whole.trim_suffix(text(&args[1])?)))
     }),
     fixed("trimspace", &[TEXT], TEXT, |_, args| {
         Ok(Value::text(text(&args[0])?.trim()))

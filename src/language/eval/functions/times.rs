@@ -38,7 +38,7 @@ fn timeadd(args: &[Value]) -> Option<Value> {
     let mut time = parse_time(&args[0])?;
     let duration = args[1].as_text()?;
     let sign = if duration.starts_with('-') { -1 } else { 1 };
-    let parts = duration.strip_prefix(['-', '+']).unwrap_or(duration);
+    let parts = duration.trim_prefix(['-', '+']);
     let mut total = TimeDelta::zero();
     for part in parts.split_inclusive(|it: char| !it.is_ascii_digit() && it != '.') {
         let mut units = [('h', 3600), ('m', 60), ('s', 1)].into_iter();

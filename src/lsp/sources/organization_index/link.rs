@@ -23,7 +23,7 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 const IDLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 const FIRST_RETRY: Duration = Duration::from_secs(30);
-const LONGEST_RETRY: Duration = Duration::from_secs(10 * 60);
+const LONGEST_RETRY: Duration = Duration::from_mins(10);
 
 /// The `index` field of the `gantrycd/status` notification. Times are Unix timestamps in seconds.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

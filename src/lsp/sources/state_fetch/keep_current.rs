@@ -32,13 +32,13 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const ROUND_PAUSE: Duration = Duration::from_secs(30);
 
 /// The minimum delay between routine polls of a state that no open file depends on.
-const UNWATCHED_PAUSE: Duration = Duration::from_secs(5 * 60);
+const UNWATCHED_PAUSE: Duration = Duration::from_mins(5);
 
 /// The shorter delay between rounds that applies once the base branch has moved.
 const PAUSE_AFTER_MOVE: Duration = Duration::from_secs(5);
 
 /// How long without an edit or a request before the user is considered away.
-const AWAY_AFTER: Duration = Duration::from_secs(10 * 60);
+const AWAY_AFTER: Duration = Duration::from_mins(10);
 
 /// The maximum number of watched states, and separately of other states, to poll again in a routine
 /// round. Either group can contain hundreds of stacks, for example when a shared module is open, so

@@ -286,7 +286,7 @@ fn describe_endpoint(report: &EndpointReport, resource_type: &str) -> String {
 
 /// Whether a stack's cached state is old enough for the hover to say so.
 fn is_worth_dating(stack: &StackDefinition, settings: &StateSettings) -> bool {
-    const ONE_DAY: Duration = Duration::from_secs(24 * 60 * 60);
+    const ONE_DAY: Duration = Duration::from_hours(24);
     let cached_at = stack.state.as_ref().and_then(|it| it.file.cached_at);
     cached_at.is_some_and(|time| time.elapsed().is_ok_and(|age| age >= ONE_DAY))
         || stack.has_outdated_copy()

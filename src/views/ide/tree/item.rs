@@ -41,7 +41,7 @@ pub(super) fn line_of_harm(problem: &Problem) -> TreeLine {
     if let Some(text) = anchor.address() {
         label += &match Address::parse(text) {
             Some(address) => {
-                let key = address.key.map(|key| key.to_string()).unwrap_or_default();
+                let key = address.key.map_or_default(|key| key.to_string());
                 format!(
                     ": {} {}{key}",
                     object_noun(&address.resource_type),
@@ -175,9 +175,7 @@ pub(super) fn line_of_duplicate(snapshot: &Snapshot, group: &Duplicate) -> TreeL
         TreeLineKind::Duplicate
     };
     let realm = group.key.realm.as_ref();
-    let in_realm = realm
-        .map(|it| format!(" in realm {it}"))
-        .unwrap_or_default();
+    let in_realm = realm.map_or_default(|it| format!(" in realm {it}"));
     let identity = format!("{}{in_realm}", group.key.id);
     let resource_type = group.key.resource_type.to_string();
     let names = join_names(rows.map(|it| row_name(snapshot, *it)), "\n");

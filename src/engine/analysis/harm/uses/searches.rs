@@ -160,7 +160,7 @@ fn find_loss<'a>(
 fn finds_other_object(snapshot: &Snapshot, question: &SearchQuestion) -> bool {
     let first = question.owners[0];
     let record = snapshot.stack(first).record(first.row);
-    let scope = record.map(|it| recorded_scope(&it.row)).unwrap_or_default();
+    let scope = record.map_or_default(|it| recorded_scope(&it.row));
     let any_object = |stack: &LazyStack, is_found: &dyn Fn(&SearchableObject) -> bool| {
         searchable_objects(stack.force())
             .all

@@ -257,8 +257,8 @@ fn finding(
     let (reader, owner) = stack_pair(dependency);
     let members = &cycles.members[&reader];
     let return_path = cycles.return_path((reader, owner));
-    let steps = return_path.iter().flat_map(|path| path.windows(2));
-    let steps: Vec<_> = steps.map(|it| cycles.pairs[&(it[0], it[1])]).collect();
+    let steps = return_path.iter().flat_map(|path| path.array_windows());
+    let steps: Vec<_> = steps.map(|&[from, to]| cycles.pairs[&(from, to)]).collect();
     let mut finding = if timing.is_planned() {
         let title = if timing.is_recorded() && steps.iter().all(|it| it.timing.is_recorded()) {
             format!("This stack and {owner} depend on each other")

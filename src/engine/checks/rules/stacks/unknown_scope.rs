@@ -122,7 +122,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     // block shouldn't cause notes in untouched code.
     let stacks: Vec<_> = snapshot.stacks.ids().collect();
     let collisions = stacks.into_par_iter().flat_map_iter(|stack| {
-        let own = marked.get(&stack).map_or(&[][..], Vec::as_slice);
+        let own = marked.get(&stack).map_or_default(Vec::as_slice);
         names.list_collisions(
             stack,
             |address| !own.iter().any(|block| block.declares(stack, address)),

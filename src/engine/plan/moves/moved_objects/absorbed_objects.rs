@@ -132,6 +132,5 @@ fn read_partial_names(evaluations: &Evaluations, address: &Address) -> KnownText
     let evaluation = evaluations.without_defaults;
     evaluation
         .resource_at(address)
-        .map(|resource| KnownTexts::for_names(evaluation, &resource))
-        .unwrap_or_default()
+        .map_or_default(|resource| KnownTexts::for_names(evaluation, &resource))
 }

@@ -16,7 +16,7 @@ use gantrycd_identity::overlap::{KeyInput, KeySource, RuleId};
 
 use crate::model::{Action, IdentityAfter, OverlapUse, Uncertainty, UseDetails};
 
-use super::{Keys, RowReader};
+use super::RowReader;
 
 impl RowReader<'_, '_> {
     /// Lists the slots that the data source reads under one rule. The key comes from the
@@ -32,7 +32,7 @@ impl RowReader<'_, '_> {
             KeyInput::Attribute(path) => self.new_argument(path),
             _ => self.planned(input),
         };
-        let old = row.record.map_or_else(Keys::new, |_| rule.keys(&recorded));
+        let old = row.record.map_or_default(|_| rule.keys(&recorded));
         let name = || row.address.to_string().into();
         // A saved plan has just read its data sources, so its state is current.
         let is_current = self.stack.plan.is_some() && row.record.is_some();
