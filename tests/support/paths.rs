@@ -25,8 +25,9 @@ pub fn scratch() -> PathBuf {
     target().join("tmp")
 }
 
-/// Returns `target/PROFILE`, given that the running test binary is `target/PROFILE/deps/NAME`.
+/// Returns `target/PROFILE`, which is the directory above the running test that has Cargo's lock.
 fn profile() -> PathBuf {
     let program = env::current_exe().unwrap();
-    program.ancestors().nth(2).unwrap().to_owned()
+    let is_profile = |directory: &&Path| directory.join(".cargo-lock").exists();
+    program.ancestors().find(is_profile).unwrap().to_owned()
 }
