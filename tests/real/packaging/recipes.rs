@@ -304,7 +304,7 @@ fn failed_module_download_fails_the_action_only_if_modules_are_required() {
         assert!(job.log.contains(part), "{}", job.log);
     }
     let summary = job.summary();
-    assert!(summary.contains("module not downloaded"), "{summary}");
+    assert!(summary.contains("1 edit not checked"), "{summary}");
 
     // Every documented workflow requires the modules.
     for (heading, job) in [
