@@ -15,10 +15,11 @@ pub struct Terminal {
 }
 
 impl Terminal {
-    /// Starts `program`, a command followed by its arguments, in a terminal of 160 columns and 48
-    /// rows. `socket` is an unused path at which tmux creates its socket.
+    /// Starts `program`, a command followed by its arguments, in a terminal of 48 rows.
+    /// `socket` is an unused path at which tmux creates its socket.
     pub fn start(
         socket: PathBuf,
+        columns: u16,
         directory: &Path,
         environment: &[(&str, OsString)],
         program: &[&str],
@@ -26,7 +27,8 @@ impl Terminal {
         let terminal = Self { socket };
         // Ignore the user's tmux configuration, and start detached.
         let mut tmux = terminal.tmux(&["-f", "/dev/null", "new-session", "-d"]);
-        tmux.args(["-x", "160", "-y", "48"]).args(program);
+        tmux.args(["-x", &columns.to_string(), "-y", "48"])
+            .args(program);
         tmux.current_dir(directory)
             .env_remove("TMUX")
             .env_remove("XDG_CONFIG_HOME")
@@ -34,14 +36,6 @@ impl Terminal {
         let status = tmux.status();
         assert!(status.is_ok_and(|it| it.success()), "failed to start tmux");
         terminal
-    }
-
-    /// Resizes the terminal to this width.
-    pub fn set_columns(&self, columns: u16) {
-        let status = self
-            .tmux(&["resize-window", "-x", &columns.to_string()])
-            .status();
-        assert!(status.unwrap().success());
     }
 
     /// Sends keystrokes. Each element is a tmux key name such as `Enter`, or literal text.

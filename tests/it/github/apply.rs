@@ -361,8 +361,13 @@ fn apply_in_a_terminal_proceeds_only_after_typing_yes() {
             BINARY,
         ];
         let tmux_socket = sandbox.checkout.path(answer);
-        let terminal =
-            Terminal::start(tmux_socket, sandbox.checkout.root(), &environment, &program);
+        let terminal = Terminal::start(
+            tmux_socket,
+            160,
+            sandbox.checkout.root(),
+            &environment,
+            &program,
+        );
         terminal.wait_for("Type `yes` to apply these changes:");
         terminal.press(&[answer, "Enter"]);
         terminal.wait_for(result);

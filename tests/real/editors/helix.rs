@@ -27,6 +27,7 @@ fn diagnostics_hover_fixes_and_definitions_work() {
     let environment = [("HOME", home.root().into()), ("PATH", path_with_server())];
     let editor = Terminal::start(
         home.path("tmux"),
+        160,
         workspace.root(),
         &environment,
         &[helix.to_str().unwrap(), file],

@@ -40,8 +40,7 @@ fn finding_titles_are_fully_visible_in_80_columns() {
         "#};
         workspace.write("a/main.tf", format!("{bucket}{realm}"));
         workspace.write(&format!("{long_stack_name}/main.tf"), bucket);
-        let editor = start(&neovim, [&workspace, &home], "", "a/main.tf");
-        editor.set_columns(80);
+        let editor = start(&neovim, 80, [&workspace, &home], "", "a/main.tf");
         editor.wait_for(r#"The realm "feature/login" is malformed"#);
         editor.wait_until("the long title is wrapped", |screen| {
             // Ignore whitespace, since the line can break anywhere.
@@ -66,7 +65,7 @@ fn long_notice_and_missing_server_are_shown_without_a_prompt() {
                 let backend = format!("bucket = \"states\"\nkey = \"{name}\"\n");
                 workspace.write(&format!("a/backend/{name}.hcl"), backend);
             }
-            let editor = start(&neovim, [&workspace, &home], options, "a/main.tf");
+            let editor = start(&neovim, 100, [&workspace, &home], options, "a/main.tf");
             editor.wait_until("the notice is shown on one line", |screen| {
                 screen.contains(text) && !screen.contains("Press ENTER")
             });
@@ -74,15 +73,22 @@ fn long_notice_and_missing_server_are_shown_without_a_prompt() {
     }
 }
 
-/// Starts Neovim with the plugin in a 100-column terminal, and opens `file`. `options` is an Ex
-/// command that runs before the plugin is loaded, and `home` becomes Neovim's home directory.
-fn start(neovim: &Path, [workspace, home]: [&Example; 2], options: &str, file: &str) -> Terminal {
+/// Starts Neovim with the plugin in a terminal, and opens `file`. `options` is an Ex command that
+/// runs before the plugin is loaded, and `home` becomes Neovim's home directory.
+fn start(
+    neovim: &Path,
+    columns: u16,
+    [workspace, home]: [&Example; 2],
+    options: &str,
+    file: &str,
+) -> Terminal {
     let setup = format!(
         "set number runtimepath^={}/editors/neovim",
         env!("CARGO_MANIFEST_DIR")
     );
-    let editor = Terminal::start(
+    Terminal::start(
         home.path("tmux"),
+        columns,
         workspace.root(),
         &[("HOME", home.root().into()), ("PATH", path_with_server())],
         &[
@@ -95,16 +101,14 @@ fn start(neovim: &Path, [workspace, home]: [&Example; 2], options: &str, file: &
             options,
             file,
         ],
-    );
-    editor.set_columns(100);
-    editor
+    )
 }
 
 /// Makes several breaking edits to `tests/example`, and checks that the screen describes each one.
 fn check_breaking_changes_on_screen(neovim: &Path) {
     let (workspace, home) = (with_output_and_subnet_consumer(), Example::empty());
     workspace.write("gantrycd.hcl", "");
-    let editor = start(neovim, [&workspace, &home], "", "live/legacy/main.tf");
+    let editor = start(neovim, 100, [&workspace, &home], "", "live/legacy/main.tf");
     editor.wait_for("also managed by live/account");
     // Wait until Neovim has noticed the terminal's new width.
     editor.press(&[":echo 'columns:' &columns", "Enter"]);
@@ -192,8 +196,7 @@ fn finish_move(neovim: &Path, [workspace, home]: [&Example; 2]) -> Terminal {
     workspace.write(OLD, workspace.read(OLD).replace(table, ""));
     workspace.write(NEW, [table, &workspace.read(NEW)].concat());
     let log = "autocmd BufWritePost * call writefile([expand('%:.')], 'writes', 'a')";
-    let editor = start(neovim, [workspace, home], log, NEW);
-    editor.set_columns(80);
+    let editor = start(neovim, 80, [workspace, home], log, NEW);
     editor.wait_for("Stack `split/old` destroys a table");
     // Open the list of quick fixes, and pick the first.
     editor.press(&["gra"]);
@@ -266,7 +269,13 @@ fn warnings_stay_current_as_the_user_edits_applies_pulls_and_renews_credentials(
     let options = format!(
         r#"let g:gantrycd = {{ 'cmd_env': {variables} }} | let &statusline = "{STATUS_LINE}""#
     );
-    day.play(&mut start(&neovim, [&day.own, &home], &options, FIRST_FILE));
+    day.play(&mut start(
+        &neovim,
+        100,
+        [&day.own, &home],
+        &options,
+        FIRST_FILE,
+    ));
 }
 
 /// Performs the steps of a [`WorkingDay`] with Neovim keystrokes.
