@@ -16,7 +16,7 @@ fn hover_explains_that_an_identity_tag_has_no_effect_on_an_untaggable_type() {
     "#};
     assert_eq!(
         hover(in_map).unwrap(),
-        "This tag has no effect: `aws_kms_alias` doesn't support tags (hashicorp/aws 6.61.0)."
+        "This tag has no effect: `aws_kms_alias` doesn't support tags (hashicorp/aws 6.75.0)."
     );
     // gantrycd only reads tags from a map, not from `tag` blocks.
     let in_block = indoc! {r#"
