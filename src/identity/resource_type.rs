@@ -86,7 +86,7 @@ pub struct ResourceType {
     /// update that isn't a rename.
     uncompared: Vec<&'static str>,
     /// The top-level arguments that can force replacement, but that `replaces.json` can't cover,
-    /// such as scripts, secrets and deeply nested blocks.
+    /// such as scripts, secrets, deeply nested blocks and arguments from newer provider releases.
     pub may_replace: Vec<&'static str>,
     pub deletion: Deletion,
     /// For a setting of another object that has no `content` overlap rule, the parent's type and
