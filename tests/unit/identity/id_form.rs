@@ -178,6 +178,8 @@ fn azure_ids_are_predicted_from_arguments() {
         storage_container name = "c"; storage_account_name = "a" => -
         private_dns_a_record name = "a"; resource_group_name = "rg"; zone_name = "z" => IN_GROUP/Network/privateDnsZones/z/A/a
         private_dns_a_record name = "a"; private_dns_zone_id = "IN_GROUP/Network/privateDnsZones/z" => IN_GROUP/Network/privateDnsZones/z/A/a
+        private_dns_txt_record name = "a"; resource_group_name = "rg"; zone_name = "z" => IN_GROUP/Network/privateDnsZones/z/TXT/a
+        private_dns_txt_record name = "a"; private_dns_zone_id = "IN_GROUP/Network/privateDnsZones/z" => IN_GROUP/Network/privateDnsZones/z/TXT/a
         key_vault_access_policy key_vault_id = "IN_GROUP/KeyVault/vaults/v"; object_id = "o" => IN_GROUP/KeyVault/vaults/v/objectId/o
         key_vault_access_policy key_vault_id = "IN_GROUP/KeyVault/vaults/v"; object_id = "o"; application_id = "a" => IN_GROUP/KeyVault/vaults/v/objectId/o/applicationId/a
         # An optional part of the ID is unknown.
