@@ -58,6 +58,10 @@ pub fn generate(name: &str, programs: &Path, answers: &Path) -> Result<String> {
 
     let table: Json = serde_json::from_slice(&fs::read(table::path(name))?)?;
     let provider = Provider::start(pinned)?;
+    // A type that no older version contains can still differ in the releases from `hints.json`.
+    for type_name in provider.type_names() {
+        types.entry(type_name).or_default();
+    }
     let mut lines = Vec::new();
     for (type_name, older) in &types {
         let pinned = read_pinned(&provider, &table, type_name, &hints)?;
