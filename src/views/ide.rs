@@ -21,6 +21,7 @@ mod output_readers;
 mod pasted_ids;
 mod references;
 mod remote_output;
+mod scope_settings;
 mod settings;
 pub(crate) mod symbols;
 mod target;

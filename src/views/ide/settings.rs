@@ -1,7 +1,7 @@
 //! Completion and hover in `gantrycd.hcl`, the workspace's settings file.
 //!
 //! Most keys and values come straight from the settings schema, via `KeyCursor`. This module adds
-//! what depends on the workspace: the names of its stacks.
+//! what depends on the workspace: the names of its stacks, and the entries of `scopes`.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_checks::{CHECK_CODES, Check};
@@ -11,6 +11,7 @@ use gantrycd_inputs::settings::keys::{CHECK_CODE, SettingsKeys, SettingsLabel, S
 use super::completion::{Completion, CompletionKind};
 use super::hover::Hover;
 use super::key_cursor::{KeyCursor, SettingsPosition};
+use super::scope_settings::ScopePosition;
 
 fn find_cursor(file: &ConfigFile, offset: u32) -> Option<(KeyCursor<'_>, SettingsPosition)> {
     let cursor = KeyCursor::find(file, offset)?;
@@ -33,6 +34,11 @@ pub(super) fn hover(file: &ConfigFile, offset: u32) -> Option<Hover> {
 
 /// Completes the key, value or stack name at byte `offset`.
 pub(super) fn complete(snapshot: &Snapshot, file: &ConfigFile, offset: u32) -> Vec<Completion> {
+    if let Some(cursor) = KeyCursor::find(file, offset)
+        && let Some(position) = ScopePosition::find(&cursor)
+    {
+        return position.complete(snapshot, &cursor);
+    }
     let Some((cursor, position)) = find_cursor(file, offset) else {
         return Vec::new();
     };

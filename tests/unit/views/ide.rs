@@ -14,6 +14,7 @@ mod link_tests;
 mod links;
 mod references;
 mod remote_output;
+mod scope_settings;
 mod settings;
 mod symbols;
 mod tree;
