@@ -66,6 +66,15 @@ impl OverlapType {
                 .any(|list| list_rules(entry_type, OverlapRole::Child).any(|it| list.may_meet(it)))
     }
 
+    /// Whether a resource of this type is nothing but an authoritative list, like an IAM binding.
+    /// Destroying it only empties the list, since it has no object of its own.
+    pub fn is_only_list(resource_type: &str) -> bool {
+        let mut rules = Self::find(resource_type)
+            .into_iter()
+            .flat_map(|it| &it.rules);
+        rules.any(|id| id.rule().clears)
+    }
+
     /// Returns the attributes that the state reader may keep for any type in a user-supplied
     /// provider file.
     pub fn stored_attributes_of_user_files() -> impl Iterator<Item = &'static str> {

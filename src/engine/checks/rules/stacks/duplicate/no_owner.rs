@@ -28,6 +28,7 @@ use gantrycd_claims::{
     AffectedConsumer, Conflict, ConflictSubject, ObjectKey, ReleasedObject, RowOrStack, RowRef,
     Timing, find_released, list_released,
 };
+use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::{Address, Mode};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
@@ -72,6 +73,11 @@ enum Stage {
 /// Lists the stacks that give an object up. Returns `None` unless there are several, and no other
 /// repository manages it.
 fn list_releases(snapshot: &Snapshot, object: &ReleasedObject) -> Option<Vec<Release>> {
+    // An authoritative list needs no owner. Whoever kept it would remove the others' entries.
+    let is_list = |row: &RowRef| OverlapType::is_only_list(&snapshot.address(*row).resource_type);
+    if object.managers.iter().any(is_list) {
+        return None;
+    }
     if let Some((key, claims)) = object.key.as_ref().zip(snapshot.claims_elsewhere())
         && (claims.managers_of(key).iter()).any(|it| it.row().stack.is_elsewhere())
     {
