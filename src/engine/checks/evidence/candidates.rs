@@ -16,6 +16,7 @@
 use gantrycd_analysis::{Snapshot, locate_edit};
 use gantrycd_base::text::Span;
 use gantrycd_claims::RowOrStack;
+use gantrycd_identity::template::split_path;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::causes::Likelihood;
 
@@ -64,7 +65,7 @@ impl<'a> Candidate<'a> {
     /// comes first.
     pub(crate) fn list(snapshot: &Snapshot, finding: &'a Finding) -> Vec<Self> {
         if !is_attributed(finding) {
-            return Vec::new();
+            return Vec::from_iter(Self::at_edited_list(snapshot, &Anchor::own(finding)));
         }
         let (mut likely, mut unlikely): (Vec<_>, Vec<_>) =
             Anchor::causes(finding).partition(is_likely);
@@ -92,6 +93,41 @@ impl<'a> Candidate<'a> {
         }
         candidates.dedup_by(|a, b| a.key == b.key);
         candidates
+    }
+
+    /// For a finding about an authoritative list in an existing block, returns a candidate at the
+    /// first of the list's arguments or nested blocks that was edited since the base revision.
+    pub(crate) fn at_edited_list(snapshot: &Snapshot, anchor: &Anchor<'a>) -> Option<Self> {
+        let list = anchor
+            .finding
+            .conflict
+            .as_ref()?
+            .overlap_use()?
+            .rule()
+            .list?;
+        let (name, _) = split_path(list);
+        let block = snapshot.block_at(&anchor.location)?;
+        let (header, body) = (block.block().header, block.body());
+        let edits = anchor.list_edits(snapshot);
+        if edits.first()?.span.start <= header.end {
+            return None;
+        }
+        let arguments = body.attributes.iter().filter(|it| it.name.text == name);
+        let blocks = body
+            .blocks
+            .iter()
+            .filter(|it| it.effective_keyword() == name);
+        let mut items = arguments
+            .map(|it| it.name.span)
+            .chain(blocks.map(|it| it.header));
+        let line =
+            items.find_map(|it| locate_edit(snapshot, &Location::new(&block.file.path, it)))?;
+        Some(Self {
+            anchor: anchor.clone(),
+            key: CauseKey::for_line(snapshot, &line),
+            line,
+            is_edited: true,
+        })
     }
 
     /// Returns the candidate for an anchor, whether or not it was edited.

@@ -212,9 +212,12 @@ impl<'a> ProblemKey<'a> {
 /// Returns the line and the grouping key that a report has for an anchor. Returns `None` if no
 /// change is to blame there, or if that line is in another file.
 fn find_candidate<'a>(snapshot: &Snapshot, anchor: &Anchor<'a>) -> Option<Candidate<'a>> {
-    (is_attributed(anchor.finding) && !matches!(anchor.role, Role::Edit))
-        .then(|| Candidate::for_anchor(snapshot, anchor))
-        .filter(|candidate| candidate.line.path == anchor.location.path)
+    let candidate = match anchor.role {
+        Role::Edit => return None,
+        _ if is_attributed(anchor.finding) => Candidate::for_anchor(snapshot, anchor),
+        _ => Candidate::at_edited_list(snapshot, anchor)?,
+    };
+    (candidate.line.path == anchor.location.path).then_some(candidate)
 }
 
 fn join<'a>(snapshot: &Snapshot, mut marks: Vec<&Mark<'a>>) -> Problem<'a> {

@@ -298,3 +298,48 @@ fn editor_clears_the_diagnostic_of_a_deleted_duplicate_before_comparing_with_the
     editor.release(Hold::Job);
     assert!(editor.all_problems()[0].contains("destroys"));
 }
+
+#[test]
+fn new_inline_rule_is_underlined_rather_than_its_security_group() {
+    let group = |rules: &str| {
+        format!("resource \"aws_security_group\" \"web\" {{\n  name = \"web\"\n{rules}}}\n")
+    };
+    let ports = |port: u16| {
+        formatdoc! {r#"
+            from_port   = {port}
+            to_port     = {port}
+            protocol    = "tcp"
+            cidr_blocks = ["10.0.0.0/8"]
+        "#}
+    };
+    let rule = formatdoc! {r#"
+        resource "aws_security_group_rule" "ssh" {{
+          security_group_id = "sg-0123456789abcdef0"
+          type              = "ingress"
+          {}
+        }}
+    "#, ports(22)};
+    let repository = Repository::new(&[("a", &group("")), ("b", &rule)]);
+    let id = "sg-0123456789abcdef0";
+    let arn = format!("arn:aws:ec2:eu-west-1:111122223333:security-group/{id}");
+    let attributes = serde_json::json!({ "id": id, "arn": arn, "name": "web", "ingress": [] });
+    repository.import_state("a", &[("aws_security_group.web", attributes)]);
+    let attributes = serde_json::json!({
+        "security_group_id": id, "type": "ingress", "from_port": 22, "to_port": 22,
+        "protocol": "tcp", "cidr_blocks": ["10.0.0.0/8"],
+    });
+    repository.import_state("b", &[("aws_security_group_rule.ssh", attributes)]);
+    repository.write(
+        "a/main.tf",
+        group(&format!("  ingress {{\n{}}}\n", ports(443))),
+    );
+    let report = repository.run("check --since=HEAD").out;
+    assert!(report.contains("--> a/main.tf:3:3"), "{report}");
+    let mut editor = TestEditor::start(repository.root());
+    editor.open("a/main.tf");
+    let problems = editor.problems("a/main.tf");
+    assert!(
+        matches!(&problems[..], [it] if it.starts_with("3 ")),
+        "{problems:?}"
+    );
+}
