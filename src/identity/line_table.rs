@@ -14,8 +14,6 @@ use super::{CLOUDS, ProviderRules};
 
 /// A table with one `Line` per resource type, each parsed on first use.
 pub struct LineTable<Line> {
-    /// The provider version that the table was generated from.
-    pub version: &'static str,
     types: FxHashMap<&'static str, (&'static str, OnceLock<Line>)>,
 }
 
@@ -44,22 +42,18 @@ impl<Line> CloudTables<Line> {
 
 impl<Line> LineTable<Line> {
     pub(crate) fn split(text: &'static str) -> Self {
-        let mut table = Self {
-            version: "",
-            types: FxHashMap::default(),
-        };
         let members = text
             .lines()
             .filter_map(|line| line.strip_prefix('"')?.split_once('"'));
-        for (key, value) in members {
+        let types = members.filter_map(|(key, value)| {
             let value = value.trim_matches([':', ' ', ',']);
-            if key == "version" {
-                table.version = value.trim_matches('"');
-            } else if value.ends_with('}') {
-                table.types.insert(key, (value, OnceLock::new()));
-            }
+            value
+                .ends_with('}')
+                .then(|| (key, (value, OnceLock::new())))
+        });
+        Self {
+            types: types.collect(),
         }
-        table
     }
 
     pub fn find(&self, resource_type: &str) -> Option<&Line>

@@ -250,9 +250,4 @@ impl ReplacementTable {
         });
         *CHECKSUM
     }
-
-    /// Returns the provider version that the table was generated from.
-    pub fn version(self) -> ProviderVersion {
-        ProviderVersion::parse(self.0.version).expect("the table ships with the build")
-    }
 }

@@ -24,7 +24,7 @@ use super::mention::{BindingAttributes, FurtherId, IdHash, ObjectPart, find_ids,
 use super::naming::is_name_argument;
 use super::overlap::{CLOUD_SCOPE, OverlapRole, OverlapRule, OverlapType};
 use super::placeholder::has_placeholder;
-use super::replacement::{ArgumentList, StableResults};
+use super::replacement::{ArgumentList, ProviderVersion, StableResults};
 use super::search::{GENERATED_ATTRIBUTE, SearchType};
 use super::tables::find_row;
 use super::template::{
@@ -88,6 +88,9 @@ pub struct ResourceType {
     /// The top-level arguments that can force replacement, but that `replaces.json` can't cover,
     /// such as scripts, secrets, deeply nested blocks and arguments from newer provider releases.
     pub may_replace: Vec<&'static str>,
+    /// For a type that `tags.json` lists without a tags argument, the provider version that removed
+    /// the argument.
+    pub tags_removed_in: Option<ProviderVersion>,
     pub deletion: Deletion,
     /// For a setting of another object that has no `content` overlap rule, the parent's type and
     /// the key that names the parent.

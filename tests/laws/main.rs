@@ -45,6 +45,7 @@ mod unknown_values;
 mod unrelated_edit_law;
 mod verdict;
 mod verdict_laws;
+mod version_law;
 mod view_laws;
 mod views;
 

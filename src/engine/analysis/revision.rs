@@ -308,10 +308,9 @@ impl Revision {
 /// Marks the stacks that read a file in the overlay as changed. On their own, stacks only notice
 /// changes to files on disk.
 pub(crate) fn outdate_readers(snapshot: &Snapshot, workspace: &mut Workspace, overlay: &Overlay) {
-    let readers = snapshot
-        .stacks
-        .iter_lazy()
-        .filter(|it| it.reads_from(overlay));
+    let readers = snapshot.stacks.iter_lazy().filter(|it| {
+        it.reads_from(overlay) || overlay.has_version(&it.directory.join(".terraform.lock.hcl"))
+    });
     workspace
         .pending_changes
         .stacks

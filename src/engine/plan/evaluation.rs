@@ -120,8 +120,8 @@ pub(super) use servers::find_servers;
 pub use stack_values::{argument_or_blocks_value, argument_values, instance_count};
 pub(super) use tag_mention::find_tag_mention;
 pub use tag_support::{
-    Evidence, find_support, find_tags_rejection, gets_identity, known_resource_types,
-    may_reject_tags, missing_support, takes_tags,
+    Evidence, TagsRejection, find_support, find_tags_rejection, gets_identity,
+    known_resource_types, may_reject_tags, missing_support, takes_tags,
 };
 pub(super) use tag_support::{data_source_records_tags, has_id_attribute};
 pub(super) use unread_modules::{ModuleCall, find_unread_call};

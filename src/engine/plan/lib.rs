@@ -44,9 +44,9 @@ pub mod uses;
 
 pub use evaluation::{
     BlockInstances, Evaluation, Evidence, InspectedExpression, InspectedValue, InstanceId,
-    OutputSource, Repetition, argument_or_blocks_value, argument_values, find_recorded_reads,
-    find_support, find_tags_rejection, gets_identity, instance_count, known_resource_types,
-    may_reject_tags, missing_support, takes_tags,
+    OutputSource, Repetition, TagsRejection, argument_or_blocks_value, argument_values,
+    find_recorded_reads, find_support, find_tags_rejection, gets_identity, instance_count,
+    known_resource_types, may_reject_tags, missing_support, takes_tags,
 };
 pub use gantrycd_identity::{OnConflict, object_noun};
 pub use model::{

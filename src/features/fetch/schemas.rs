@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::io::{BufReader, Read};
 use std::path::PathBuf;
 
+use gantrycd_base::files::Overlay;
 use gantrycd_identity::TagScheme;
 use gantrycd_inputs::project::{
     LockedProvider, ProviderSchema, ResourceTypeSchema, SCHEMA_VERSION, TagSupport,
@@ -147,7 +148,7 @@ impl RequestedSchemas {
                 .is_none_or(|path| path.exists())
         };
         let mut requested = self.0.lock();
-        locked_providers(&target.directory)
+        locked_providers(&target.directory, &Overlay::default())
             .into_iter()
             .filter(|version| snapshot.registry.supports(&version.provider) && !is_cached(version))
             .filter(|version| requested.insert(version.clone()))

@@ -19,15 +19,6 @@ impl ProviderVersion {
         let mut numbers = release.split('.').map(|number| number.parse().ok());
         Some(Self([numbers.next()??, numbers.next()??, numbers.next()??]))
     }
-
-    pub fn major(self) -> u64 {
-        self.0[0]
-    }
-
-    /// Returns the highest possible version with the same major number.
-    pub fn end_of_major(self) -> Self {
-        Self([self.major(), u64::MAX, u64::MAX])
-    }
 }
 
 impl TryFrom<&str> for ProviderVersion {

@@ -202,21 +202,20 @@ fn a_new_checkout_uses_the_cache_for_states_with_the_same_content() {
 #[test]
 fn changing_the_locked_provider_version_invalidates_a_predicted_replacement() {
     let workspace = Workspace::new();
-    // Stacks `a` and `c` each have a VPC whose `cidr_block` is `10.0.0.0/16` in the state and
-    // `10.9.0.0/16` in the configuration. Stack `b` also manages the VPC in `a`.
-    //
-    // The replacement adds `cidr_block` to the state's attributes, and renames `password` to `p`.
-    let state_with_cidr =
-        |vpc| state(vpc).replace("\"password\"", r#""cidr_block": "10.0.0.0/16", "p""#);
-    for (stack, vpc) in [("a", "vpc-1"), ("c", "vpc-3")] {
-        let code = r#"resource "aws_vpc" "v" { cidr_block = "10.9.0.0/16" }"#;
-        workspace.write(&format!("{stack}/main.tf"), code);
-        workspace.write(&format!("{stack}/terraform.tfstate"), &state_with_cidr(vpc));
+    // Stacks `a` and `c` each rename a user pool. Stack `b` also manages the one in `a`.
+    for (stack, id, name) in [("a", 1, "new"), ("b", 1, "old"), ("c", 3, "new")] {
+        let code = format!(r#"resource "aws_cognito_user_pool" "p" {{ name = "{name}" }}"#);
+        let path = format!("{stack}/terraform.tfstate");
+        let pool = format!(
+            "aws_cognito_user_pool.p .name=old \
+             arn=arn:aws:cognito-idp:eu-west-1:111122223333:userpool/p{id}"
+        );
+        workspace.write(&format!("{stack}/main.tf"), &code);
+        workspace.write(&path, &gantrycd_support::fixture::state_json(&path, &pool));
     }
     wait_until_cacheable();
-    // Changing `cidr_block` forces replacement in version 5 of the provider, but that can't be
-    // assumed for a version that gantrycd-ls doesn't know.
-    for (version, is_replaced) in [("5.0.0", true), ("99.0.0", false)] {
+    // Version 5 of the provider replaces the pool, whereas later ones rename it in place.
+    for (version, is_replaced) in [("5.0.0", true), ("6.46.0", false)] {
         let lock = format!(
             r#"provider "registry.terraform.io/hashicorp/aws" {{ version = "{version}" }}"#
         );
@@ -227,7 +226,7 @@ fn changing_the_locked_provider_version_invalidates_a_predicted_replacement() {
             is_replaced,
             "{output}"
         );
-        // No other stack uses the VPC in `c`, so its replacement doesn't require planning it again.
+        // Nothing about `c` has changed, so it isn't planned again.
         assert!(workspace.planned_stacks() < 3);
     }
 }

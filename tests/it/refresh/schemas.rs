@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 
 use crate::refresh::World;
 
+/// OpenTofu names its own registry here and in the schema, although the configuration names none.
 const LOCK: &str = indoc! {r#"
     provider "registry.opentofu.org/hashicorp/aws" {
       version = "9.9.9"
@@ -49,11 +50,6 @@ fn configuration(resource_type: &str) -> String {
     formatdoc! {r#"
         terraform {{
           backend "s3" {{}}
-          required_providers {{
-            aws = {{
-              source = "registry.opentofu.org/hashicorp/aws"
-            }}
-          }}
         }}
         resource "{resource_type}" "x" {{
           tags = {{ "gantrycd:resource-identity" = "null" }}

@@ -286,9 +286,6 @@ fn replacement_tables_are_loaded_completely_and_list_no_secret_arguments() {
             }
             latest["types"][name].sort_all_objects();
         }
-        let table = ReplacementTable::for_type(cloud.name).unwrap();
-        let version = ProviderVersion::parse(latest["version"].as_str().unwrap());
-        assert_eq!(Some(table.version()), version);
         for (name, arguments) in latest["types"].as_object().unwrap() {
             let paths = ComparedArgument::list(Mode::Managed, name).iter();
             let paths = Vec::from_iter(paths.map(|argument| argument.path));

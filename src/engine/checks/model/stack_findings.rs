@@ -5,6 +5,7 @@
 //! combines them. A verdict can also say that the code is fine, since a tag that is useless for one
 //! caller may be needed by another. When a stack changes, only its own verdicts are replaced.
 
+use std::cmp::Reverse;
 use std::collections::hash_map::Entry;
 use std::path::Path;
 use std::sync::Arc;
@@ -301,8 +302,8 @@ impl MergedFindings {
         verdicts.any(|(_, verdict)| *verdict == Verdict::Effective)
     }
 
-    /// Returns the first stack's finding for `key`, extended with the parties and related locations
-    /// from the other stacks. Returns `None` if nothing reports a finding, or if any stack
+    /// Returns the first of the most severe findings for `key`, extended with the parties and related
+    /// locations from the other stacks. Returns `None` if nothing reports a finding, or if any stack
     /// suppresses it.
     pub(crate) fn merged(&self, key: &FindingKey) -> Option<Finding> {
         let Verdicts(verdicts) = self.verdicts.get(key)?;
@@ -324,6 +325,7 @@ impl MergedFindings {
                 Verdict::Suppressed => return None,
             }
         }
+        findings.sort_by_key(|it| Reverse(it.severity));
         let (first, others) = findings.split_first()?;
         let mut merged = Finding::clone(first);
         others.iter().for_each(|it| merge(&mut merged, it));

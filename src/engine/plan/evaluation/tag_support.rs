@@ -114,17 +114,32 @@ fn find_entry(resource_type: &str) -> Option<&'static TagSupportEntry> {
     bundled_table(&source)?.resources.get(resource_type)
 }
 
-/// For a type that [may reject](may_reject_tags) a tags argument, returns the form of tags that it
-/// supports and the evidence. Returns `None` if the stack's provider version may accept it.
+/// Why we expect a provider to reject a resource's tags argument.
+pub struct TagsRejection {
+    /// The form of tags that the type supports instead, if any.
+    pub support: TagSupport,
+    pub evidence: Evidence,
+    /// Whether the evidence is about the stack's provider version. If not, it is still nearly always
+    /// right, since very few types ever gain or lose tags.
+    pub is_certain: bool,
+}
+
+/// For a type that [may reject](may_reject_tags) a tags argument, says why it does. Returns `None`
+/// if there is evidence that the stack's provider accepts the argument.
 pub fn find_tags_rejection(
     stack: &StackContext,
     resource_type: &str,
     source: &str,
-) -> Option<(TagSupport, Evidence)> {
+) -> Option<TagsRejection> {
+    let rejection = |support, evidence: EvidenceRef, is_certain| TagsRejection {
+        support,
+        evidence: evidence.evidence(),
+        is_certain,
+    };
     // The state can show that the type takes tags, but it may predate the version that added them.
     missing_support(stack, resource_type, source)?;
     match schema_support(stack, resource_type, source) {
-        Some((TagSupport::None, schema)) => return Some((TagSupport::None, schema.evidence())),
+        Some((TagSupport::None, schema)) => return Some(rejection(TagSupport::None, schema, true)),
         // A cached schema doesn't distinguish blocks from a list argument.
         Some((TagSupport::Blocks, _)) | None => {}
         Some(_) => return None,
@@ -133,11 +148,15 @@ pub fn find_tags_rejection(
         ProviderRules::for_type(resource_type),
         bundled_table(source)?,
     );
+    let removal = ResourceType::find(resource_type).tags_removed_in;
+    if removal.is_some_and(|it| stack.provider_version(resource_type) < Some(it)) {
+        return None;
+    }
     let oldest = ProviderVersion([rules.tags.as_ref()?.oldest_major, 0, 0]);
     let versions = oldest..=ProviderVersion::parse(&table.version)?;
     let support = table.resources.get(resource_type)?.tags;
-    may_use_provider_version(stack, stack.toolchain(), rules, versions)
-        .then(|| (support, EvidenceRef::Bundled(table).evidence()))
+    let is_certain = may_use_provider_version(stack, stack.toolchain(), rules, versions);
+    Some(rejection(support, EvidenceRef::Bundled(table), is_certain))
 }
 
 /// Whether a resource type takes a map of tags that ends up in the state. Returns `None` if the
@@ -274,10 +293,10 @@ fn schema_support<'a>(
     resource_type: &str,
     source: &str,
 ) -> Option<(TagSupport, EvidenceRef<'a>)> {
-    let schema = stack
-        .schemas
-        .iter()
-        .find(|schema| *schema.provider == *source)?;
+    // OpenTofu installs the same provider from its own registry.
+    let without_host = |source| str::split_once(source, '/').map(|(_, name)| name);
+    let mut schemas = stack.schemas.iter();
+    let schema = schemas.find(|it| without_host(&it.provider) == without_host(source))?;
     let of_type = schema.resources.get(resource_type)?;
     Some((of_type.tags, EvidenceRef::Schema(schema)))
 }

@@ -112,9 +112,9 @@ impl StackContext {
     /// Returns the provider version that the next apply will use for a resource type, or `None` if
     /// the provider has no `ReplacementTable`.
     pub(crate) fn provider_version(&self, resource_type: &str) -> Option<ProviderVersion> {
-        let table = ReplacementTable::for_type(resource_type)?;
+        ReplacementTable::for_type(resource_type)?;
         let rules = ProviderRules::for_type(resource_type);
-        let find = || find_provider_version(self, self.toolchain(), rules, table.version());
+        let find = || find_provider_version(self, self.toolchain(), rules);
         Some(
             *self
                 .provider_versions

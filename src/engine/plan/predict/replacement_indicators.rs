@@ -277,21 +277,16 @@ impl<'a> IndicatorFinder<'a> {
             && self.replacement_table_applies(at)
     }
 
-    /// Whether our replacement table, which lists the arguments that force replacement, is valid
-    /// for the provider and version that a row uses.
+    /// Whether a row's provider is the one that our replacement table describes, rather than a fork.
+    /// The table holds for any version, because the few arguments that differ are listed by version.
     fn replacement_table_applies(&self, at: RowId) -> bool {
         let address = self.rows[at].planned_address();
         let evaluation = self.planner.evaluation;
-        let Some(table) = ReplacementTable::for_type(&address.resource_type) else {
-            // Types without a table have handwritten argument lists, and are managed by Terraform
-            // itself.
-            return true;
-        };
-        // A newer major version may force fewer replacements.
-        let version = self.planner.stack.provider_version(&address.resource_type);
-        let resource = evaluation.resource_at(address);
-        resource.is_some_and(|resource| evaluation.has_provider_rules(&resource))
-            && version.is_some_and(|it| it.major() <= table.version().major())
+        // Types without a table have handwritten argument lists, and are managed by Terraform
+        // itself.
+        ReplacementTable::for_type(&address.resource_type).is_none()
+            || (evaluation.resource_at(address))
+                .is_some_and(|it| evaluation.has_provider_rules(&it))
     }
 
     /// Whether the apply definitely creates a new object at an address missing from the state, as

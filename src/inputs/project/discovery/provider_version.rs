@@ -12,16 +12,14 @@ use gantrycd_identity::replacement::ProviderVersion;
 use crate::project::{StackInput, Toolchain};
 
 /// Returns a provider's locked version or, if it isn't locked, the newest version that the modules
-/// allow, since that's what `init` installs. `known` is the version that our provider tables were
-/// built from.
+/// allow, since that's what `init` installs.
 pub fn find_provider_version(
     stack: &StackInput,
     toolchain: &Toolchain,
     rules: &ProviderRules,
-    known: ProviderVersion,
 ) -> ProviderVersion {
     find_locked_version(toolchain, rules)
-        .unwrap_or_else(|| choose_version(list_constraints(stack, rules), known))
+        .unwrap_or_else(|| choose_version(list_constraints(stack, rules)))
 }
 
 /// Whether the provider's locked version is one of `versions` or, if it isn't locked, whether the
@@ -55,14 +53,10 @@ fn list_constraints<'a>(
     nodes.filter_map(|node| node.module.provider_version(rules.name))
 }
 
-/// Chooses the newest provider version that the constraints allow. A major version after `known`
-/// may not exist, so it's only chosen if a lower bound requires it.
-pub fn choose_version<'a>(
-    constraints: impl Iterator<Item = &'a str>,
-    known: ProviderVersion,
-) -> ProviderVersion {
+/// Chooses the newest provider version that the constraints allow, whether or not it exists yet.
+pub fn choose_version<'a>(constraints: impl Iterator<Item = &'a str>) -> ProviderVersion {
     let [lowest, highest] = intersect(constraints);
-    lowest.max(highest.min(known.end_of_major()))
+    lowest.max(highest)
 }
 
 /// Returns the oldest and newest versions that all of the constraints allow.

@@ -111,7 +111,7 @@ impl StackInput {
     /// `version`.
     pub fn needs_provider_older_than(&self, rules: &ProviderRules, version: &str) -> bool {
         ProviderVersion::parse(version).is_some_and(|version| {
-            find_provider_version(self, &self.read_toolchain(), rules, version) < version
+            find_provider_version(self, &self.read_toolchain(), rules) < version
         })
     }
 
@@ -138,7 +138,7 @@ impl StackInput {
     pub fn read_toolchain(&self) -> Toolchain {
         Toolchain {
             tool: self.read_tool(),
-            providers: locked_providers(&self.directory).into(),
+            providers: locked_providers(&self.directory, &self.overlay).into(),
         }
     }
 

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use gantrycd_base::files::{self, FileStamp};
+use gantrycd_base::files::{self, FileStamp, Overlay};
 use gantrycd_base::text::Source;
 use gantrycd_identity::TagScheme;
 use serde::{Deserialize, Serialize};
@@ -116,9 +116,10 @@ impl LockedProvider {
 
 /// Reads the provider versions from a directory's `.terraform.lock.hcl`. Returns an empty list if
 /// the file is missing or unreadable.
-pub fn locked_providers(directory: &Path) -> Vec<LockedProvider> {
+pub fn locked_providers(directory: &Path, overlay: &Overlay) -> Vec<LockedProvider> {
     let path: Arc<Path> = directory.join(".terraform.lock.hcl").into();
-    let Some(source) = files::read(&path)
+    let Some(source) = overlay
+        .read(&path)
         .ok()
         .and_then(|bytes| Source::from_bytes(&bytes).ok())
     else {
@@ -160,7 +161,8 @@ impl SchemaCache {
             .filter(|_| !self.schemas.is_empty());
         let locks: Vec<_> = locks.map(|it| it.join(".terraform.lock.hcl")).collect();
         let locks_changed = reload_changed(&mut self.lock_files, &locks, |path| {
-            path.parent().map_or_default(locked_providers)
+            path.parent()
+                .map_or_default(|it| locked_providers(it, &Overlay::default()))
         });
         schemas_changed || locks_changed
     }

@@ -6,7 +6,8 @@
 //! `storage.tf`, its finding keeps the same check code, underlined text and address, so it isn't
 //! reported as new.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
+use std::iter::zip;
 use std::path::Path;
 
 use gantrycd_analysis::{OlderSnapshot, Snapshot};
@@ -17,6 +18,7 @@ use gantrycd_inputs::project::StackId;
 use super::parties::{AcceptedParties, tracked_conflict};
 use super::{Baseline, fingerprints};
 use crate::model::Finding;
+use crate::rules::is_cross_stack;
 
 /// The findings of the base revision, along with the snapshot they refer to.
 pub(crate) struct OlderFindings<'a> {
@@ -107,14 +109,20 @@ impl<'a> OlderFindings<'a> {
     /// Returns, for each of the current `findings`, whether the base revision has it too.
     pub(crate) fn find_known(&self, snapshot: &Snapshot, findings: &[Finding]) -> Vec<bool> {
         let mut is_known = self.baseline.find_known(snapshot, findings);
-        let current: HashSet<_> = fingerprints(snapshot, findings).into_iter().collect();
-        let older = self
-            .findings
-            .iter()
-            .zip(fingerprints(self.snapshot, &self.findings));
-        let gone = older.filter(|(_, fingerprint)| !current.contains(fingerprint));
+        let current = fingerprints(snapshot, findings).into_iter().zip(0..);
+        let current: HashMap<_, usize> = current.collect();
         // Each old finding that has disappeared can be matched with at most one moved finding.
-        let mut gone: Vec<_> = gone.map(|(finding, _)| Some(finding)).collect();
+        let mut gone = Vec::new();
+        for (old, fingerprint) in zip(&self.findings, fingerprints(self.snapshot, &self.findings)) {
+            match current.get(&fingerprint) {
+                None => gone.push(Some(old)),
+                // A note that the change turns into a warning is new. Between stacks, our own
+                // assumptions can do that too.
+                Some(&at) => {
+                    is_known[at] &= old.severity >= findings[at].severity || is_cross_stack(old);
+                }
+            }
+        }
         let mut by_key: HashMap<_, Vec<usize>> = HashMap::new();
         for (position, finding) in gone.iter().copied().flatten().enumerate() {
             for key in MoveKey::both(self.snapshot, finding) {

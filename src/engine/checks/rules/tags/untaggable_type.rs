@@ -1,8 +1,11 @@
 //! A resource has tags or labels, but its type doesn't support them.
 //!
 //! If the type has no `tags` argument, the plan fails. This is reported on any block, even in a
-//! module that nothing calls, unless a lock file, a version constraint or a cached schema suggests
-//! that your provider version differs from the built-in table.
+//! module that nothing calls.
+//!
+//! If your lock file or version constraint selects a provider that our table doesn't cover, this is
+//! only a note, because a few types gain tags every year. After `init`, run `gantrycd-ls refresh` to
+//! let your provider's own schema decide.
 //!
 //! Some types do take tags, but in a form that gantrycd can't read, such as `tag` blocks. A gantrycd
 //! tag has no effect there.
@@ -73,7 +76,7 @@ pub(crate) const CHECK: Check = Check {
 
 fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
     let stack = snapshot.stacks.plan(stack_id);
-    rejected_argument::check_stack(&snapshot.registry, stack, findings);
+    let mut warned = Vec::new();
     // A block can have thousands of instances, so work out only once per block whether they all
     // lack an identity anyway.
     let mut refusals: FxHashMap<ResourceId, Option<NoIdentity>> = FxHashMap::default();
@@ -99,7 +102,7 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
             .collect();
         let id = configured.resource_id;
         let module = stack.node_module(id.module_node);
-        // A rejected argument has its own finding, whatever keys it contains.
+        // An argument that is certainly rejected has its own warning, whatever keys it contains.
         if keys.is_empty()
             || rejected_argument::find_rejection(
                 &snapshot.registry,
@@ -107,7 +110,7 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
                 module,
                 stack.resource(id),
             )
-            .is_some()
+            .is_some_and(|it| it.is_certain)
         {
             continue;
         }
@@ -144,8 +147,10 @@ fn check(snapshot: &Snapshot, stack_id: StackId, findings: &mut StackFindings) {
             finding.text.related.extend(related);
             finding.address = configured.row.map(|row| stack.address(row).to_string());
             findings.report_for_resources(finding, 1);
+            warned.push(location.clone());
         }
     }
+    rejected_argument::check_stack(&snapshot.registry, stack, &warned, findings);
     for key in tag_reach::effective_keys(snapshot, stack) {
         findings.suppress(key.clone());
     }
@@ -172,11 +177,10 @@ fn block_fixes(snapshot: &Snapshot, block: &BlockRef, is_at_key: bool) -> Option
     let mut ignore = needs_comment
         .then(|| fixes::ignore_comment_fix(snapshot, block))
         .flatten();
-    if is_at_key {
-        return Some(ignore.into_iter().collect());
-    }
+    let Some(deletions) = rejected_argument::delete_tags(snapshot, block) else {
+        return is_at_key.then(|| ignore.into_iter().collect());
+    };
     let argument = TagScheme::for_type(resource_type).own;
-    let deletions = rejected_argument::delete_tags(snapshot, block)?;
     if let Some(ignore) = &mut ignore {
         ignore.title += &format!(", and delete its {argument}");
         ignore.edits.extend(deletions.clone());

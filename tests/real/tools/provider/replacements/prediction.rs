@@ -3,10 +3,11 @@
 //!
 //! To save runs, several edits share one workspace, each in its own numbered directory.
 
+use std::fs;
 use std::process::Command;
 
 use gantrycd_support::example::Example;
-use gantrycd_support::tools;
+use gantrycd_support::{paths, tools};
 use indoc::formatdoc;
 use rayon::prelude::*;
 use serde_json::{Value as Json, json};
@@ -69,6 +70,7 @@ fn write_workspace(catalog: &Catalog, edits: &[Edit], instances: &Instances) -> 
     let workspace = Example::empty();
     workspace.write("gantrycd.hcl", "");
     let (user_configuration, user_instances) = consumer_stack(catalog, instances);
+    let lock = lock_recorded_version(catalog.provider);
     for (number, edit) in edits.iter().enumerate() {
         for (name, configuration, instances) in [
             ("owner", &edit.configuration, instances),
@@ -77,13 +79,26 @@ fn write_workspace(catalog: &Catalog, edits: &[Edit], instances: &Instances) -> 
             let stack = format!("{number}/{name}");
             let state = write_state(&stack, &group_instances(catalog, instances));
             let main = format!("{}\n{configuration}", catalog.provider_block);
-            for (file, text) in [("main.tf", main), ("terraform.tfstate", state)] {
+            for (file, text) in [
+                ("main.tf", main),
+                ("terraform.tfstate", state),
+                (".terraform.lock.hcl", lock.clone()),
+            ] {
                 let text = text.replace("000000", &format!("{number:06}"));
                 workspace.write(&format!("{stack}/{file}"), text);
             }
         }
     }
     workspace
+}
+
+/// Returns a lock file with the provider version that the plans were recorded with, which is also the
+/// one that our replacement table was probed with.
+fn lock_recorded_version(provider: &str) -> String {
+    let table = paths::repository().join(format!("src/identity/{provider}/replaces.json"));
+    let table: Json = serde_json::from_slice(&fs::read(table).unwrap()).unwrap();
+    let version = &table["version"];
+    format!("provider \"registry.terraform.io/hashicorp/{provider}\" {{ version = {version} }}\n")
 }
 
 /// Returns the configuration and state of a stack that refers to all of `instances`. gantrycd-ls

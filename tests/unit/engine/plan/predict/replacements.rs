@@ -304,20 +304,18 @@ fn argument_made_unknown_by_another_replacement_is_a_possible_replacement() {
 }
 
 #[test]
-fn replacement_is_uncertain_if_the_locked_provider_has_an_unknown_major_version() {
-    for (version, expected) in [
-        ("5.100.0", "aws_vpc.v: `cidr_block` changes"),
-        (
-            "99.0.0",
-            "aws_vpc.v? `cidr_block` differs from the value in the state",
-        ),
-    ] {
+fn replacement_is_predicted_on_a_newer_major_version_too() {
+    let expected = "aws_vpc.v: `cidr_block` changes";
+    let edited = NETWORK.replacen(RANGE, NEW_RANGE, 1);
+    let configuration = edited.clone() + &require("aws", "~> 99.0");
+    assert_eq!(predict(&configuration, &network_state())[0], expected);
+    for version in ["5.100.0", "99.0.0"] {
         let lock = formatdoc! {r#"
             #- .terraform.lock.hcl
             provider "registry.terraform.io/hashicorp/aws" {{
               version = "{version}"
             }}"#};
-        let configuration = NETWORK.replacen(RANGE, NEW_RANGE, 1) + &lock;
+        let configuration = edited.clone() + &lock;
         assert_eq!(predict(&configuration, &network_state())[0], expected);
     }
 }
@@ -424,13 +422,6 @@ fn terraform_workspace_and_tofu_workspace_are_both_evaluated() {
         );
         assert!(predict_from_zone("default").is_empty());
     }
-}
-
-#[test]
-fn replacement_is_uncertain_if_required_providers_asks_for_an_unknown_major_version() {
-    let configuration = NETWORK.replacen(RANGE, NEW_RANGE, 1) + &require("aws", "~> 99.0");
-    let expected = "aws_vpc.v? `cidr_block` differs from the value in the state";
-    assert_eq!(predict(&configuration, &network_state())[0], expected);
 }
 
 #[test]

@@ -16,15 +16,18 @@ use gantrycd_inputs::config::{BlockRef, ConfigFile, MergedBlock, MissingFiles, M
 use gantrycd_inputs::project::{NodeId, TagSupport, is_editable};
 use gantrycd_language::eval::Location;
 use gantrycd_language::syntax::ExpressionKind;
-use gantrycd_plan::{Evidence, StackContext, find_tags_rejection, may_reject_tags};
+use gantrycd_plan::{StackContext, TagsRejection, find_tags_rejection, may_reject_tags};
 
 use super::CHECK;
-use crate::model::{Edit, Finding, StackFindings};
+use crate::model::{Edit, Finding, Severity, StackFindings};
 use crate::rules::tags::tag_keys::describe_support;
 
+/// Checks the modules of a stack. `warned` lists the gantrycd tags that already have a warning, which
+/// a note about the argument around them would only repeat.
 pub(super) fn check_stack(
     registry: &IdentityRegistry,
     stack: &StackContext,
+    warned: &[Location],
     findings: &mut StackFindings,
 ) {
     let modules = stack.tree.iter().flat_map(|it| it.distinct_modules());
@@ -33,9 +36,11 @@ pub(super) fn check_stack(
             let Some(location) = locate_suspect_argument(resource) else {
                 continue;
             };
+            let is_inside =
+                |key: &Location| key.path == location.path && location.span.contains(key.span);
             match check_resource(registry, stack, module, resource) {
-                Some(finding) => findings.report(finding),
-                None => findings.mark_harmless(location),
+                Some(finding) if !warned.iter().any(is_inside) => findings.report(finding),
+                _ => findings.mark_harmless(location),
             }
         }
     }
@@ -88,7 +93,7 @@ pub(super) fn find_rejection(
     stack: &StackContext,
     module: &Module,
     resource: &MergedBlock,
-) -> Option<(TagSupport, Evidence)> {
+) -> Option<TagsRejection> {
     // An unreadable file may name another provider or version.
     locate_suspect_argument(resource)
         .filter(|_| module.missing_files != Some(MissingFiles::Unreadable))?;
@@ -103,21 +108,37 @@ fn check_resource(
     module: &Module,
     resource: &MergedBlock,
 ) -> Option<Finding> {
-    let (support, evidence) = find_rejection(registry, stack, module, resource)?;
+    let TagsRejection {
+        support,
+        evidence,
+        is_certain,
+    } = find_rejection(registry, stack, module, resource)?;
     let (_, resource_type, _) = resource.base().resource()?;
     let name = resource.tag_scheme().own;
-    let finding = CHECK.finding(
-        locate_suspect_argument(resource)?,
-        format!("`{name}` is an unsupported argument, so the plan fails"),
-    );
-    Some(match support {
-        TagSupport::Blocks => finding
-            .with_label(format!("`{resource_type}` takes its tags as blocks"))
-            .with_help(format!("delete `{name}`, and write each tag as a block")),
-        _ => finding
-            .with_label(describe_support(resource_type, support, &evidence))
-            .with_help(format!("delete `{name}`")),
-    })
+    let (label, help) = match support {
+        TagSupport::Blocks => (
+            format!("`{resource_type}` takes its tags as blocks"),
+            format!("delete `{name}`, and write each tag as a block"),
+        ),
+        _ => (
+            describe_support(resource_type, support, &evidence),
+            format!("delete `{name}`"),
+        ),
+    };
+    let location = locate_suspect_argument(resource)?;
+    if is_certain {
+        let title = format!("`{name}` is an unsupported argument, so the plan fails");
+        return Some((CHECK.finding(location, title).with_label(label)).with_help(help));
+    }
+    let title = format!("`{name}` is probably an unsupported argument, so the plan may fail");
+    let table = evidence.summary();
+    Some(
+        CHECK
+            .finding(location, title)
+            .with_severity(Severity::Information)
+            .with_label(format!("{label} in {table}, but you use another version"))
+            .with_help(format!("if `validate` rejects it, {help}")),
+    )
 }
 
 /// Whether a finding is about a whole argument, rather than one of the keys in its value.
@@ -130,7 +151,7 @@ pub(super) fn is_at_argument(snapshot: &Snapshot, location: &Location) -> bool {
 }
 
 /// Builds the edits that delete a block's tags argument. Returns `None` if a stack that uses the
-/// block may accept the argument, since stacks can use different provider versions.
+/// block accepts the argument, since stacks can use different provider versions.
 pub(super) fn delete_tags(snapshot: &Snapshot, block: &BlockRef) -> Option<Vec<Edit>> {
     let is_rejected = |stack: &StackContext, node| {
         let module = stack.node_module(node);

@@ -330,15 +330,12 @@ fn any_tags_argument_is_reported_wherever_the_block_is() {
 }
 
 #[test]
-fn tags_argument_is_not_reported_if_the_provider_version_may_accept_it() {
-    let unmarked = REJECTED.replace(
-        "  ^^^^^^^^^^^^^^^^ untaggable-type: unsupported argument\n",
-        "",
-    );
+fn tags_argument_is_a_note_on_a_provider_version_that_the_table_does_not_cover() {
+    let with_severity = |it| REJECTED.replace("untaggable-type", &format!("{it} untaggable-type"));
     for (version, block) in [
-        ("4.67.0", &*unmarked),
-        ("6.0.0", REJECTED),
-        ("99.0.0", &unmarked),
+        ("4.67.0", with_severity("information")),
+        ("6.0.0", with_severity("warning")),
+        ("99.0.0", with_severity("information")),
     ] {
         check(&formatdoc! {r#"
             #- main.tf
