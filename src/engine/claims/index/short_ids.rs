@@ -12,12 +12,16 @@
 //! A short ID doesn't include the account, so it can't serve as an identity. Instead, the
 //! [row](gantrycd_identity::StateRow) borrows the identity of the resource that owns the ID in
 //! another stack, and is then compared as usual. In this example, the result is a duplicate.
+//!
+//! If no known state has the object but several stacks import it, they are compared by the short ID
+//! itself, which the cloud never gives to two objects.
 
 use std::sync::Arc;
 
-use gantrycd_identity::{IdHash, Mode};
+use gantrycd_identity::{Address, IdHash, Mode};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_plan::{Action, LookupName, Stack};
+use rustc_hash::FxHashMap;
 use serde::{Deserialize, Serialize};
 
 use crate::index::facts::{Manager, ObjectReader, ObjectUse, StackFacts, StatePresence, UseRole};
@@ -30,16 +34,43 @@ use crate::model::{ObjectKey, RowRef, Timing};
 /// The short IDs that one stack imports or looks up. Both lists are sorted by row.
 #[derive(Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct ShortIds {
-    named: Box<[(RowId, IdHash)]>,
+    named: Box<[ShortId]>,
     /// The objects that the short IDs resolved to when the stack's facts were built.
     resolved: Vec<(RowId, ObjectKey)>,
 }
 
+#[derive(PartialEq, Eq, Debug, Serialize, Deserialize)]
+struct ShortId {
+    row: RowId,
+    hash: IdHash,
+    /// For an import into a deployed stack, the object under its short ID.
+    imported: Option<ObjectKey>,
+}
+
 impl ShortIds {
     pub(crate) fn new(stack: &Stack) -> Self {
+        let imported = |address: &Address| {
+            let import = stack.imports.by_address.get(address);
+            let id = import
+                .filter(|_| stack.completeness.is_deployed())?
+                .id
+                .as_deref()?;
+            Some(ObjectKey {
+                id: id.into(),
+                realm: None,
+                resource_type: address.resource_type.clone(),
+            })
+        };
         let rows = stack.rows.unpack_all().iter_enumerated();
+        let named = rows.filter_map(|(id, row)| {
+            Some(ShortId {
+                row: id,
+                hash: row.extras.short_id?,
+                imported: imported(&row.address),
+            })
+        });
         Self {
-            named: (rows.filter_map(|(id, row)| Some((id, row.extras.short_id?)))).collect(),
+            named: named.collect(),
             resolved: Vec::new(),
         }
     }
@@ -58,22 +89,30 @@ pub fn resolve_short_ids<'a>(
     claims: &ClaimIndex,
     plan_stack: impl Fn(StackId) -> &'a Stack,
 ) -> Vec<(StackId, Option<Arc<StackFacts>>)> {
+    let importers = find_importers(claims);
     let outdated = claims.stacks_with_short_ids.iter().filter_map(|&stack| {
         let short_ids = &claims.facts(stack).short_ids;
         let resolved: Vec<_> = short_ids
             .named
             .iter()
-            .filter_map(|&(row, id)| {
-                let owner = rows_with_id(claims, id, false).find(|it| {
-                    may_mean_object(
-                        claims,
-                        RowRef { stack, row }.into(),
-                        claims.facts(it.stack),
-                        it.row,
-                        id,
-                    )
-                })?;
-                Some((row, claims.object_keys(owner).next()?))
+            .filter_map(|named| {
+                let user = RowRef {
+                    stack,
+                    row: named.row,
+                };
+                let may_mean = |other: &RowRef| {
+                    let facts = claims.facts(other.stack);
+                    may_mean_object(claims, user.into(), facts, other.row, named.hash)
+                };
+                let key = match rows_with_id(claims, named.hash, false).find(may_mean) {
+                    Some(owner) => claims.object_keys(owner).next()?,
+                    None => {
+                        let key = named.imported.as_ref()?;
+                        let mut others = importers[key].iter().filter(|it| **it != user);
+                        others.any(may_mean).then(|| key.clone())?
+                    }
+                };
+                Some((named.row, key))
             })
             .collect();
         (resolved != short_ids.resolved).then(|| {
@@ -82,6 +121,22 @@ pub fn resolve_short_ids<'a>(
         })
     });
     outdated.collect()
+}
+
+fn find_importers(claims: &ClaimIndex) -> FxHashMap<&ObjectKey, Vec<RowRef>> {
+    let mut importers = FxHashMap::<_, Vec<_>>::default();
+    for facts in claims
+        .stacks_with_short_ids
+        .iter()
+        .map(|it| claims.facts(*it))
+    {
+        for named in &facts.short_ids.named {
+            if let Some(key) = &named.imported {
+                importers.entry(key).or_default().push(facts.row(named.row));
+            }
+        }
+    }
+    importers
 }
 
 impl StackFacts {
