@@ -45,7 +45,7 @@ pub use index::short_ids::resolve_short_ids;
 pub use managers::families::{is_listed_setting, listed_settings};
 pub use managers::ignored_managers::ignored_losses;
 pub use managers::overlap_queries::{
-    all_overlaps, is_listed, overlapping_rows, overlaps_with_keys_of, own_contents,
+    all_overlaps, is_listed, overlap_uses, overlapping_rows, overlaps_with_keys_of, own_contents,
     removed_parents, reported_overlaps, rows_affected_by, rows_with_key, slot_overlaps,
 };
 pub use managers::unknown_scopes::{

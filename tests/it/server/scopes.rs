@@ -191,7 +191,7 @@ fn note_about_a_possible_duplicate_says_which_information_is_missing() {
             account,
             "aws_iam_user",
             "name = \"x\"\ntags = var.v",
-            "a tag that could set a realm is unknown",
+            "could set a realm",
             false,
         ),
         (

@@ -186,12 +186,23 @@ impl Finding {
     }
 
     /// Downgrades the finding to a note because `stack` may never be deployed, and says so.
-    pub(crate) fn tentative_in(mut self, stack: StackId) -> Self {
+    pub(crate) fn tentative_in(self, stack: StackId) -> Self {
+        self.tentative(format!(
+            "{stack} has no state or remote backend, so it might not be deployed"
+        ))
+    }
+
+    /// Downgrades the finding to a note because a realm may tell the objects apart, and says so.
+    pub(crate) fn with_unknown_tags_in(self, stack: StackId) -> Self {
+        self.tentative(format!(
+            "its tags are unknown in {stack}, and could set a realm"
+        ))
+    }
+
+    fn tentative(mut self, caveat: String) -> Self {
         self.is_tentative = true;
         self.with_severity(Severity::Information)
-            .with_caveats([format!(
-                "{stack} has no state or remote backend, so it might not be deployed"
-            )])
+            .with_caveats([caveat])
     }
 
     pub(crate) fn with_label(mut self, label: impl Into<String>) -> Self {

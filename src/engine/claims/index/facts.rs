@@ -42,8 +42,8 @@ pub struct StackFacts {
     pub overlap_uses: Arc<[OverlapUse]>,
     /// The objects that the stack keeps managing, but whose resources have an ignore comment.
     pub(crate) ignored_objects: PackedUses,
-    /// The objects that the stack would manage if it were deployed. Only filled for stacks that may
-    /// never be.
+    /// The objects that the stack probably manages, although it may never be deployed, or unknown
+    /// tags may set a realm.
     pub(crate) tentative_objects: PackedUses,
     /// The overlap uses of resources with an ignore comment. See [`Stack::ignored_overlap_uses`].
     pub(crate) ignored_overlap_uses: Arc<[OverlapUse]>,
@@ -133,14 +133,14 @@ impl StackFacts {
             let resolved = &stack.rows[row];
             let to_use = |identity| new_planned_manager_use(stack, row, identity);
             ignored.extend(resolved.kept_ignored_claim().map(to_use));
-            tentative.extend(resolved.tentative_claim().map(to_use));
+            tentative.extend(resolved.possible_claim().map(to_use));
             add_object_uses(stack, row, &mut objects);
         }
         Self {
             id: stack.id,
             state: StateIdentity::new(stack, stack.state_address.clone()),
             has_empty_state: has_empty_state(stack),
-            scoped_names: ScopedNames::new(&objects, &stack.overlap_uses),
+            scoped_names: ScopedNames::new(objects.iter().chain(&tentative), &stack.overlap_uses),
             objects: PackedUses::new(&objects),
             overlap_uses: stack.overlap_uses.clone(),
             ignored_objects: PackedUses::new(&ignored),
@@ -168,6 +168,11 @@ impl StackFacts {
             &self.ignored_objects,
             &self.tentative_objects,
         ]
+    }
+
+    /// Returns the lists of objects that are enough for a note: regular and tentative.
+    pub(crate) fn likely_objects(&self) -> impl Iterator<Item = &PackedUses> {
+        [&self.objects, &self.tentative_objects].into_iter()
     }
 
     pub(crate) fn uses_of_row(&self, row: RowId) -> &[ObjectUse] {

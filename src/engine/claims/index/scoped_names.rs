@@ -67,10 +67,11 @@ fn is_ignored_at_call(stack: &Stack, block: ResourceId) -> bool {
 pub(crate) struct ScopedNames(pub(crate) Box<[u32]>);
 
 impl ScopedNames {
-    pub(crate) fn new(objects: &[ObjectUse], uses: &[OverlapUse]) -> Self {
-        let ids = objects
-            .iter()
-            .map(|object| short_hash(last_name(&object.id)));
+    pub(crate) fn new<'a>(
+        objects: impl Iterator<Item = &'a ObjectUse>,
+        uses: &[OverlapUse],
+    ) -> Self {
+        let ids = objects.map(|object| short_hash(last_name(&object.id)));
         let slots = uses.iter().filter_map(|used| used.scope()?.unscoped_key);
         Self(ids.chain(slots.map(short_hash)).collect())
     }

@@ -38,9 +38,9 @@ use crate::model::{
 impl Duplicate {
     /// Builds the duplicate formed by the claims on one object, if any.
     ///
-    /// `tentative` claims come from stacks that may never be deployed. If `managers` already form a
-    /// duplicate, the group that includes tentative claims is attached as `extended`. Otherwise
-    /// that group is returned on its own.
+    /// `tentative` claims come from stacks that may never be deployed, or from resources whose tags
+    /// are unknown. If `managers` already form a duplicate, the group that includes tentative claims
+    /// is attached as `extended`. Otherwise that group is returned on its own.
     pub(crate) fn new(
         key: &ObjectKey,
         managers: &[Claimant],

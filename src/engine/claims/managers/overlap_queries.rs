@@ -185,7 +185,7 @@ fn uses_with_role(
         .filter(move |used| used.role() == role)
 }
 
-fn overlap_uses(claims: &ClaimIndex, row: RowRef) -> &[OverlapUse] {
+pub fn overlap_uses(claims: &ClaimIndex, row: RowRef) -> &[OverlapUse] {
     overlap_uses_of_row(&claims.facts(row.stack).overlap_uses, row.row)
 }
 

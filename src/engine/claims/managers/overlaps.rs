@@ -130,11 +130,9 @@ impl<'a> KeyUsers<'a> {
         // resource: doing so would destroy the object for the cause as well.
         let has_uncertainties = harm != Harm::Overwrites;
         let to_affected_consumer = |user: &KeyUser| {
-            let uncertainty = if has_uncertainties {
-                user.used.uncertainty.as_deref()
-            } else {
-                None
-            };
+            // Unknown tags put the whole conflict in doubt, rather than this consumer's need.
+            let uncertainty = (user.used.uncertainty.as_deref())
+                .filter(|_| has_uncertainties && !user.used.has_unknown_tags());
             AffectedConsumer {
                 uncertainty: match user.used.role() {
                     _ if user.is_ignored => Some(HarmUncertainty::Ignored),

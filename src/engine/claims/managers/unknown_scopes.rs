@@ -134,9 +134,9 @@ pub fn find_same_name<'a>(
         let UniqueName::Id { id, .. } = &own.name else {
             return None;
         };
-        let mut scoped = other
-            .objects
-            .select(|key| !key.is_reader && find_unknown_part(id, other.objects.id(key)).is_some());
+        let mut scoped = other.likely_objects().flat_map(|all| {
+            all.select(|key| !key.is_reader && find_unknown_part(id, all.id(key)).is_some())
+        });
         Some(&scoped.next()?.address)
     })
 }
@@ -220,8 +220,10 @@ fn scoped_ids<'a>(
     wanted: &IdsByEnd<'a>,
     hashes: &FxHashSet<u32>,
 ) -> impl Iterator<Item = (&'a UniqueName, &'a str)> {
-    let objects = facts.objects.select(|key| {
-        key.timing.is_planned() && hashes.contains(&short_hash(last_name(facts.objects.id(key))))
+    let objects = facts.likely_objects().flat_map(|all| {
+        all.select(|key| {
+            key.timing.is_planned() && hashes.contains(&short_hash(last_name(all.id(key))))
+        })
     });
     let objects =
         objects.filter(|it| matches!(it.role, UseRole::Manager(role) if role.has_provider_id));

@@ -32,8 +32,8 @@ pub struct Duplicate {
     pub separate_servers: Vec<Server>,
     /// One conflict per kind of effect and server, worst first. Never empty.
     pub conflicts: Vec<Conflict>,
-    /// Whether the duplicate includes claims from stacks that may never be deployed, and is
-    /// therefore unproven.
+    /// Whether the duplicate is unproven, because it includes claims from stacks that may never be
+    /// deployed, or from resources whose tags are unknown.
     pub is_tentative: bool,
     /// For a proven duplicate, the larger group that also includes tentative claims. It is stored
     /// separately so that a scratch folder can't change the findings of deployed stacks.

@@ -4,7 +4,7 @@
 //! Keeping the configuration lets an explanation show which `tags` and `default_tags` determine the
 //! resource's identity after the next apply.
 
-use gantrycd_identity::StateRow;
+use gantrycd_identity::{Identity, StateRow};
 
 use super::change::{Action, Change, IdentityAfter};
 use super::configs::ResourceConfig;
@@ -16,6 +16,8 @@ pub struct PlannedOutcome {
     pub change: Change,
     /// See [`RowExtras::uncertainty`](super::row_extras::RowExtras::uncertainty).
     pub(crate) uncertainty: Option<Uncertainty>,
+    /// See [`RowExtras::untagged_claim`](super::row_extras::RowExtras::untagged_claim).
+    pub(crate) untagged_claim: Option<Box<Identity>>,
     /// The resource's evaluated tags, if the prediction needed them.
     pub config: Option<ResourceConfig>,
     /// The resource instance as it will appear in the state, if its tags determine its identity.
@@ -50,6 +52,7 @@ impl From<Change> for PlannedOutcome {
     fn from(change: Change) -> Self {
         Self {
             uncertainty: None,
+            untagged_claim: None,
             change,
             config: None,
             planned_row: None,

@@ -127,6 +127,11 @@ impl OverlapUse {
             .is_some_and(|it| it.is_alternative_key)
     }
 
+    /// Whether the key assumes that the resource's unknown tags set no realm.
+    pub fn has_unknown_tags(&self) -> bool {
+        self.uncertainty.as_deref() == Some(&Uncertainty::UnknownTags)
+    }
+
     /// Whether the key goes away just because its object is renamed.
     pub fn is_renamed(&self) -> bool {
         self.details.as_ref().is_some_and(|it| it.is_renamed)

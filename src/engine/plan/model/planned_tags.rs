@@ -74,6 +74,16 @@ impl ResourceConfig {
         Ok((tags(identity.own, realm.own), tags(identity.all, realm.all)))
     }
 
+    /// Predicts a new object's gantrycd tags on the assumption that unknown tags set none, as is
+    /// nearly always the case. Returns `None` if no such assumption is needed or possible.
+    pub(crate) fn assumed_tags(&self) -> Option<(RowTags, RowTags)> {
+        if self.planned_tags(None) != Err(PlanReason::UnknownTags) {
+            return None;
+        }
+        let defaults = self.provider.default_tags.without_unknown()?;
+        self.own_tags.without_unknown()?.planned_over(&defaults)
+    }
+
     fn planned_tag(
         &self,
         tag: &TagSelector,

@@ -173,6 +173,12 @@ impl ResolvedRow {
         self.predicted_claim().filter(|_| self.extras.is_tentative)
     }
 
+    /// The identity that the resource probably has after the next apply, which is only enough for a
+    /// note. Either it is tentative, or the resource's tags are unknown.
+    pub fn possible_claim(&self) -> Option<&Identity> {
+        (self.tentative_claim()).or(self.extras.untagged_claim.as_deref())
+    }
+
     /// The planned or tentative identity, for display. Checks should pick one of the two.
     pub fn predicted_claim(&self) -> Option<&Identity> {
         match &self.change.identity_after {

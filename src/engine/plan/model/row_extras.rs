@@ -31,6 +31,9 @@ pub struct RowExtras {
     pub is_ignored_removal: bool,
     /// Whether the row's identity is a [tentative claim](super::ResolvedRow::tentative_claim).
     pub is_tentative: bool,
+    /// The identity that the resource gets with the next apply, unless its unknown tags set a realm
+    /// or an ID.
+    pub untagged_claim: Option<Box<Identity>>,
     /// The hashed ID by which an import or a data source refers to an object whose full identity is
     /// unknown in this stack.
     pub short_id: Option<IdHash>,
@@ -50,6 +53,7 @@ impl RowExtras {
         ignored_claim: None,
         is_ignored_removal: false,
         is_tentative: false,
+        untagged_claim: None,
         short_id: None,
         lookup_name: None,
         moved_to: None,
@@ -65,6 +69,7 @@ impl RowExtras {
                 ignored_claim: None,
                 is_ignored_removal: false,
                 is_tentative: false,
+                untagged_claim: None,
                 short_id: None,
                 lookup_name: None,
                 moved_to: None,

@@ -166,6 +166,22 @@ impl SectionTags {
         ]
     }
 
+    /// Returns a copy without the unknown tags. Returns `None` if the identity tag is written out
+    /// with an unknown value, since it then replaces the ID.
+    pub(crate) fn without_unknown(&self) -> Option<Self> {
+        let is_unknown = |tag: &Tag| tag.unknown_references().is_some();
+        if is_unknown(&self.identity) && self.identity.key.is_some() {
+            return None;
+        }
+        let mut known = self.clone();
+        for tag in [&mut known.identity, &mut known.realm] {
+            if is_unknown(tag) {
+                tag.value = ResolvedTagValue::Absent;
+            }
+        }
+        Some(known)
+    }
+
     /// Predicts the tags in the state when these resource tags override the provider's `default`
     /// tags. Returns the resource's own tags and the merged tags, or `None` if a relevant value is
     /// unknown.

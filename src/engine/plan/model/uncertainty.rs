@@ -55,6 +55,8 @@ pub enum Uncertainty {
     UnknownArgument(ArcStr),
     #[error("the name that `{0}` uses is unknown")]
     UnknownName(ArcStr),
+    #[error("its tags are unknown, and could set a realm")]
+    UnknownTags,
     #[error("the instances of `{0}` are unknown")]
     UnknownInstances(ArcStr),
     #[error("the location of the state that `{0}` reads is not fully known")]

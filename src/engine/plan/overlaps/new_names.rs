@@ -88,7 +88,7 @@ impl OverlapFinder<'_> {
     }
 
     /// Computes a resource's predicted ID and slot keys, qualified by its realm. Returns nothing if
-    /// the resource opts out, declares its ID in a tag or has an unknown realm.
+    /// the resource opts out or declares its ID in a tag.
     fn read_names(&mut self, row: &OverlapRow) -> Vec<NewName> {
         let Some(reader) = self.configuration.and_then(|it| NameReader::new(it, row)) else {
             return Vec::new();
@@ -108,10 +108,14 @@ impl OverlapFinder<'_> {
         if found.is_empty() {
             return found;
         }
-        let Some(tags) = self.realms.find(row).filter(|it| !it.has_declared_id) else {
+        let known = self.realms.find(row);
+        let are_tags_known = known.is_some();
+        let tags = known.or_else(|| self.realms.assume(row));
+        let Some(tags) = tags.filter(|it| !it.has_declared_id) else {
             return Vec::new();
         };
         for new in &mut found {
+            new.is_exclusive &= are_tags_known;
             match (&mut new.name, &tags.realm) {
                 (UniqueName::Id { realm, .. }, _) => realm.clone_from(&tags.realm),
                 (UniqueName::Slot(key), Some(realm)) => *key = key.in_realm(realm),

@@ -16,7 +16,7 @@
 use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_identity::{
     Declaration, IdOrigin, Identity, IdentityResult, Mode, NoIdentity, ProviderRules, Realm,
-    StateRow, opts_out,
+    RowTags, StateRow, opts_out,
 };
 use rustc_hash::FxHashMap;
 
@@ -96,6 +96,21 @@ impl<'a> RealmFinder<'a> {
             return None;
         }
         self.find_tags(row, row.resolved.planned_claim())
+    }
+
+    /// Finds the tags of a new resource for which [`Self::find`] has none, assuming that its unknown
+    /// tags set no realm or ID.
+    pub(super) fn assume(&mut self, row: &OverlapRow) -> Option<KeyTags> {
+        let id = row.resolved.resource_id.filter(|_| row.record.is_none())?;
+        let provider = ProviderRules::for_type(&row.address.resource_type).name;
+        if self.stack.is_ignored(Some(id)) || self.providers.get(provider)?.may_be_emulated {
+            return None;
+        }
+        let (_, reader) = self.configuration.as_mut()?;
+        let (_, all) = reader
+            .resource_config(id, row.address, None)
+            .assumed_tags()?;
+        key_tags(all)
     }
 
     /// Finds the tags in the state, for keys that the next apply removes. This prevents an ignore
@@ -246,8 +261,13 @@ fn recorded_tags(recorded: &StateRow, planned: Option<&Identity>) -> Option<KeyT
 }
 
 fn configured_tags(identity: &Tag, realm: &Tag) -> Option<KeyTags> {
-    let identity = identity.planned_value()?;
-    let realm = realm.planned_value()?;
+    key_tags(RowTags {
+        identity: identity.planned_value()?,
+        realm: realm.planned_value()?,
+    })
+}
+
+fn key_tags(RowTags { identity, realm }: RowTags) -> Option<KeyTags> {
     if identity.as_deref().is_some_and(opts_out) {
         return None;
     }

@@ -193,6 +193,7 @@ impl Planner<'_> {
         let recorded = &resource.record.row;
         let unknown = PlannedOutcome::new(action, IdentityAfter::UnknownId, reason);
         let attributes = predict_attributes(self.evaluations, resource.address);
+        let untagged_claim = self.untagged_claim(resource.address, configured, attributes.as_ref());
         let mut after = StateRow::new(
             resource.address.clone(),
             recorded.provider.clone(),
@@ -205,7 +206,10 @@ impl Planner<'_> {
                 configured.planned_tags(None)
             };
             let Ok((own, all)) = tags else {
-                return unknown;
+                return PlannedOutcome {
+                    untagged_claim: untagged_claim.map(Box::new),
+                    ..unknown
+                };
             };
             after = after.with_tags(own, all);
         } else if resource.record.inventory_verdict().is_some() {

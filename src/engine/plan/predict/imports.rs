@@ -175,24 +175,30 @@ impl<'a> Planner<'a> {
                 .update(|it| it.ignored_claim = Some(claim.into()));
             return Some(row);
         }
-        let (change, short_id) = match claim {
-            Some(claim) => (new_claim(claim, true), None),
+        let (mut short_id, mut untagged_claim) = (None, None);
+        let change = match claim {
+            Some(claim) => new_claim(claim, true),
             None if configured.is_some_and(Self::has_opt_out_tag) => return None,
             None => {
-                let short_id = ResourceType::find(&address.resource_type)
-                    .hash_short_id(object.id.as_ref()?)?;
-                let change = Change::predicted(
+                let known = ResourceType::find(&address.resource_type);
+                short_id = object.id.as_ref().and_then(|id| known.hash_short_id(id));
+                if short_id.is_none() {
+                    let claim = |ids: &_| self.untagged_claim(&address, configured?, Some(ids));
+                    let expanded = || claim(&self.expand_import_id(&address, object)?);
+                    untagged_claim = Some(claim(&object.attributes).or_else(expanded)?.into());
+                }
+                Change::predicted(
                     Action::Import,
                     IdentityAfter::UnknownId,
                     PlanReason::Imported,
-                );
-                (change, Some(short_id))
+                )
             }
         };
         let mut row = ResolvedRow::planned(address, change, resource_id);
         row.extras.update(|it| {
             it.refactoring_block = resource_id.is_none().then(|| import.block.clone().into());
             it.short_id = short_id;
+            it.untagged_claim = untagged_claim;
         });
         Some(row)
     }

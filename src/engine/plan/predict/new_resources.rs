@@ -251,14 +251,21 @@ impl<'a> Planner<'a> {
         let attributes = predict_attributes(self.evaluations, &address);
         let is_ignored = self.stack.is_ignored(Some(id));
         let mut ignored_claim = None;
+        let mut untagged_claim = None;
         let mut refusal = None;
         if attributes.is_some() || self.needs_tags() {
             let configured = self.reader.instance_config(id, instance, None);
-            let claim = if self.stack.completeness.lacks_var_files() {
-                self.claim_without_defaults(id, &address, attributes)
-            } else {
-                self.declared_claim(&address, &configured, attributes)
-            };
+            let has_untrusted_defaults = self.stack.completeness.lacks_var_files();
+            let reader = &mut self.reader_without_defaults;
+            let certain =
+                has_untrusted_defaults.then(|| reader.resource_config(id, &address, None));
+            let tags = certain.as_ref().unwrap_or(&configured);
+            let is_declared =
+                |_: &Identity| !has_untrusted_defaults || self.evaluations.is_declared(&address);
+            untagged_claim = self.untagged_claim(&address, tags, attributes.as_ref());
+            let claim = self
+                .declared_claim(&address, tags, attributes)
+                .filter(is_declared);
             if is_ignored {
                 ignored_claim = claim.map(Box::new);
             } else if let Some(claim) = claim
@@ -299,22 +306,29 @@ impl<'a> Planner<'a> {
             };
             let change = Change::predicted(action, identity, PlanReason::OnlyKeys);
             let mut row = ResolvedRow::planned(address, change, Some(id));
-            row.extras.update(|it| it.ignored_claim = ignored_claim);
+            row.extras.update(|it| {
+                it.ignored_claim = ignored_claim;
+                it.untagged_claim = untagged_claim.map(Box::new);
+            });
             new.without_identity.push(row);
         }
     }
 
-    /// Predicts a new resource's identity, provided that it doesn't depend on variable defaults.
-    fn claim_without_defaults(
-        &mut self,
-        id: ResourceId,
+    /// Predicts the identity of a new object whose ID is in `attributes`, assuming that its unknown
+    /// tags change nothing. Returns `None` if the tags are known, or the resource is ignored.
+    pub(super) fn untagged_claim(
+        &self,
         address: &Address,
-        attributes: Option<RowAttributes>,
+        configured: &ResourceConfig,
+        attributes: Option<&RowAttributes>,
     ) -> Option<Identity> {
-        let reader = &mut self.reader_without_defaults;
-        let configured = reader.resource_config(id, address, None);
-        let claim = self.declared_claim(address, &configured, attributes)?;
-        self.evaluations.is_declared(address).then_some(claim)
+        let attributes =
+            attributes.filter(|_| !self.stack.is_ignored(Some(configured.resource_id)))?;
+        let (source, tags) = (
+            configured.provider.source.clone()?,
+            configured.assumed_tags()?,
+        );
+        self.new_resource_claim(address, source, Some(attributes.clone()), tags)
     }
 
     /// Predicts a new resource's identity from its identity tag or the ID in `attributes`,

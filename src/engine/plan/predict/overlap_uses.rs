@@ -33,7 +33,7 @@ use super::successors::successors_in_unread_modules;
 
 impl Planner<'_> {
     /// Finds the overlap uses of all rows. A candidate in `without_identity` is added to the plan
-    /// if it has a use, or an identity suppressed by an ignore comment.
+    /// if it has a use, or an identity that only an ignore comment or unknown tags keep from it.
     pub(super) fn plan_overlaps(
         &self,
         mut without_identity: Vec<ResolvedRow>,
@@ -84,7 +84,9 @@ impl Planner<'_> {
         }
         let mut next = plan.rows.next_idx();
         without_identity.retain(|row| {
-            let is_needed = add_uses(next, row) || row.extras.ignored_claim.is_some();
+            let is_needed = add_uses(next, row)
+                || row.extras.ignored_claim.is_some()
+                || row.extras.untagged_claim.is_some();
             next += usize::from(is_needed);
             is_needed
         });

@@ -115,6 +115,8 @@ impl Planner<'_> {
         }
         let outcome = self.planned_outcome(at, record, &row, replacement);
         row.change = outcome.change;
+        row.extras
+            .update(|it| it.untagged_claim = outcome.untagged_claim);
         let is_removal = is_ignored_removal(self.stack, self.without_defaults, (record, &row));
         row.extras.update(|it| it.is_ignored_removal = is_removal);
         let lookup_name = self.lookup_name(&row, Some(record));

@@ -9,7 +9,7 @@
 //! Their identities are therefore *tentative*: they appear in the hover and in notes about
 //! duplicates, and the rest of the engine still treats the resources as unidentified.
 
-use gantrycd_identity::{Address, Identity};
+use gantrycd_identity::Address;
 use gantrycd_inputs::project::ResourceId;
 use rustc_hash::FxHashSet;
 
@@ -42,17 +42,10 @@ impl Planner<'_> {
         let mut reader = StackConfigReader::new(self.tree, self.evaluations.tentative());
         let mut incomplete = Vec::new();
         for (block, address) in self.list_unidentified_instances(plan) {
-            if let Some(claim) = self.predict_tentative_claim(&mut reader, block, &address) {
-                let mut row = ResolvedRow::planned(address, new_claim(claim, false), Some(block));
-                row.extras.update(|it| it.is_tentative = true);
+            if let Some(row) = self.predict_tentative_row(&mut reader, block, &address) {
                 plan.rows.push(row);
             } else if has_predictable_id(&address.resource_type) {
-                let change = Change::predicted(
-                    Action::Create,
-                    IdentityAfter::UnknownId,
-                    PlanReason::OnlyKeys,
-                );
-                incomplete.push(ResolvedRow::planned(address, change, Some(block)));
+                incomplete.push(row_without_identity(address, block));
             }
         }
 
@@ -89,12 +82,12 @@ impl Planner<'_> {
         instances
     }
 
-    fn predict_tentative_claim(
+    fn predict_tentative_row(
         &self,
         reader: &mut StackConfigReader,
         block: ResourceId,
         address: &Address,
-    ) -> Option<Identity> {
+    ) -> Option<ResolvedRow> {
         let attributes = if has_predictable_id(&address.resource_type) {
             self.evaluations
                 .tentative()
@@ -106,10 +99,25 @@ impl Planner<'_> {
         if attributes.is_none() && !self.needs_tags() {
             return None;
         }
-        self.declared_claim(
-            address,
-            &reader.resource_config(block, address, None),
-            attributes,
-        )
+        let configured = reader.resource_config(block, address, None);
+        if let Some(claim) = self.untagged_claim(address, &configured, attributes.as_ref()) {
+            let mut row = row_without_identity(address.clone(), block);
+            row.extras
+                .update(|it| it.untagged_claim = Some(claim.into()));
+            return Some(row);
+        }
+        let claim = self.declared_claim(address, &configured, attributes)?;
+        let mut row = ResolvedRow::planned(address.clone(), new_claim(claim, false), Some(block));
+        row.extras.update(|it| it.is_tentative = true);
+        Some(row)
     }
+}
+
+fn row_without_identity(address: Address, block: ResourceId) -> ResolvedRow {
+    let change = Change::predicted(
+        Action::Create,
+        IdentityAfter::UnknownId,
+        PlanReason::OnlyKeys,
+    );
+    ResolvedRow::planned(address, change, Some(block))
 }

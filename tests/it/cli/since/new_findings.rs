@@ -357,3 +357,41 @@ fn renaming_a_resource_does_not_make_an_existing_duplicate_in_its_stack_new() {
         );
     }
 }
+
+#[test]
+fn upgrading_the_lock_file_reports_the_tags_that_the_new_provider_rejects() {
+    let lock = r#"provider "registry.terraform.io/hashicorp/aws" { version = "4.67.0" }"#;
+    let group = r#"resource "aws_autoscaling_group" "g" { tags = [] }"#;
+    let policy = r#"resource "aws_s3_bucket_policy" "p" { tags = {} }"#;
+    // Version 4 accepts the group's tags, and is too old for us to be sure about the policy's.
+    let repository = Repository::new(&[("a", group), ("b", policy)]);
+    for stack in ["a", "b"] {
+        repository.write(&format!("{stack}/.terraform.lock.hcl"), lock);
+    }
+    repository.commit();
+    assert_eq!(repository.findings(""), ["information untaggable-type b"]);
+    for stack in ["a", "b"] {
+        repository.edit(&format!("{stack}/.terraform.lock.hcl"), "4.67.0", "5.26.0");
+    }
+    assert_eq!(
+        repository.new_findings(),
+        ["warning untaggable-type a", "warning untaggable-type b"]
+    );
+}
+
+#[test]
+fn note_about_a_duplicate_with_unknown_tags_is_only_new_once() {
+    let bucket = indoc! {r#"
+        variable "tags" {}
+        resource "aws_s3_bucket" "logs" {
+          bucket = "shop-logs"
+          tags   = var.tags
+        }
+    "#};
+    let repository = Repository::new(&[("a", bucket), ("b", "")]);
+    repository.write("b/main.tf", bucket);
+    assert!((repository.new_findings()).contains(&"information duplicate-identity b".into()));
+    repository.commit();
+    repository.write("b/more.tf", TOPIC);
+    assert_eq!(repository.new_findings(), NOTHING);
+}

@@ -197,7 +197,7 @@ impl AcceptedParties {
             _ => [&self.causes, &self.consumers]
                 .into_iter()
                 .filter_map(|accepted| accepted.get(&hash))
-                .any(|harms| kind.is_resolved || !harms.is_empty()),
+                .any(|harms| kind.harm.is_none() || !harms.is_empty()),
         }
     }
 }
@@ -222,7 +222,6 @@ struct ConflictKind<'a> {
     read_address: Option<&'a str>,
     harm: Option<Harm>,
     is_mutual: bool,
-    is_resolved: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
@@ -248,7 +247,6 @@ impl<'a> ConflictKind<'a> {
             read_address: read.and_then(|it| it.address.as_deref()),
             harm: conflict.harm,
             is_mutual: conflict.is_mutual(),
-            is_resolved: conflict.is_resolved(),
         }
     }
 

@@ -26,7 +26,7 @@ use gantrycd_analysis::{ClaimedObjects, Snapshot};
 use gantrycd_base::text::{join_briefly, quote};
 use gantrycd_claims::{
     ClaimIndex, Conflict, Duplicate, Harm, RowRef, Timing, is_listed, is_listed_setting,
-    listed_settings, own_contents, slot_overlaps,
+    listed_settings, overlaps_with_keys_of, own_contents, slot_overlaps,
 };
 use gantrycd_identity::Identity;
 use gantrycd_identity::placeholder::readable_id;
@@ -62,8 +62,8 @@ pub(super) fn find<'a>(index: &'a ClaimIndex, conflicts: &[Conflict]) -> Option<
 ///
 /// A resource instance without a block is located at its module call or state file, but only gets a
 /// finding there if no member of the group has a block. If some members are in other repositories,
-/// the messages name only those. Members in stacks that may never be deployed (tentative claims)
-/// get separate notes.
+/// the messages name only those. Members that may never be deployed or have unknown tags (tentative
+/// claims) get separate notes.
 pub(crate) fn findings(
     snapshot: &Snapshot,
     index: &ClaimIndex,
@@ -88,7 +88,16 @@ pub(crate) fn findings(
 }
 
 fn is_tentative(snapshot: &Snapshot, row: RowRef) -> bool {
-    !row.stack.is_elsewhere() && snapshot.row(row).extras.is_tentative
+    !row.stack.is_elsewhere() && snapshot.row(row).possible_claim().is_some()
+}
+
+/// Whether a group rests on resources with unknown tags that `same-slot` already has a note about.
+fn is_reported_as_slot(snapshot: &Snapshot, index: &ClaimIndex, group: &Duplicate) -> bool {
+    let rows = group.claimants().rows.iter();
+    let mut tentative = rows.filter(|row| is_tentative(snapshot, **row));
+    group.is_tentative
+        && tentative
+            .all(|row| overlaps_with_keys_of(index, *row).any(Conflict::is_about_managed_object))
 }
 
 fn report_group(
@@ -100,6 +109,7 @@ fn report_group(
 ) -> Vec<Finding> {
     if is_reported_in_planned_realm(snapshot, group)
         || is_listed_setting(index, group)
+        || is_reported_as_slot(snapshot, index, group)
         || group.is_resolved() && no_owner::has_no_owner(snapshot, &group.key)
     {
         return Vec::new();

@@ -50,10 +50,10 @@
 //! ```
 
 use gantrycd_base::text::{capitalize, quote, with_article};
-use gantrycd_claims::{Harm, RowOrStack};
+use gantrycd_claims::{Harm, RowOrStack, RowRef, overlap_uses};
 use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRelation};
-use gantrycd_plan::Action;
+use gantrycd_plan::{Action, OverlapUse};
 
 use super::harm_wording::{
     FAILS_IF_DIFFERENT, describe_double_creation, doubt_failure, name_object,

@@ -104,6 +104,15 @@ impl<'a> OverlapFinder<'a> {
         let start = uses.len();
         let tags = self.realms.find(row);
         uses.extend(found.iter().filter_map(|used| tags.as_ref()?.apply(used)));
+        let slots = found.iter().filter(|it| it.role() == OverlapRole::Slot);
+        if let Some(assumed) = tags.is_none().then(|| self.realms.assume(row)).flatten() {
+            uses.extend(slots.filter_map(|used| {
+                Some(OverlapUse {
+                    uncertainty: Some(Uncertainty::UnknownTags.into()),
+                    ..assumed.apply(used)?
+                })
+            }));
+        }
         if let Some(ignored) = self.realms.find_ignored(row) {
             // `Stack::new` later moves these to a separate list of ignored uses.
             uses.extend(

@@ -103,7 +103,7 @@ impl DuplicateWording<'_> {
     }
 
     /// Builds the informational finding for a duplicate that only matters if a stack without state
-    /// is ever applied.
+    /// is ever applied, or if unknown tags set no realm.
     fn tentative(&self) -> Finding {
         let mut rows = [&self.row].into_iter().chain(self.claimants.rows);
         let tentative = *rows
@@ -120,12 +120,12 @@ impl DuplicateWording<'_> {
         } else {
             format!("as {addresses}")
         };
-        let mut finding = self
-            .titled(format!(
-                "{} is also declared {others}",
-                capitalize(&self.object())
-            ))
-            .tentative_in(tentative.stack);
+        let object = capitalize(&self.object());
+        let finding = self.titled(format!("{object} is also declared {others}"));
+        let mut finding = match self.snapshot.row(tentative).extras.untagged_claim {
+            Some(_) => finding.with_unknown_tags_in(tentative.stack),
+            None => finding.tentative_in(tentative.stack),
+        };
         // An editor's hover lists every other block, which leaves no room for the caveat.
         if let Some(caveat) = finding.text.notes.last_mut().filter(|_| count > 1) {
             caveat.visibility = NoteVisibility::Reports;
@@ -293,7 +293,7 @@ impl DuplicateWording<'_> {
 
     fn has_identity_tag(&self) -> bool {
         let row = self.snapshot.row(self.row);
-        let claim = row.planned_claim().or(row.tentative_claim());
+        let claim = row.planned_claim().or(row.possible_claim());
         claim.is_some_and(|claim| claim.origin == IdOrigin::Declared)
     }
 

@@ -542,10 +542,9 @@ fn new_resource_with_an_uncertain_arn_is_not_reported_as_a_duplicate() {
             }
         "};
     for (main, state) in [
-        // The name is sensitive, the bucket may be disabled, or its tags may set another identity.
+        // The name is sensitive, or the bucket may be disabled.
         (bucket("bucket = sensitive('shop')"), VPC),
         (bucket("bucket = 'shop'\n  count = var.unknown"), VPC),
-        (bucket("bucket = 'shop'\n  tags = var.unknown"), VPC),
         // The region is unknown.
         (resource("aws_sqs_queue.q", "name = 'shop'"), VPC),
         // The account is unknown or ambiguous.

@@ -125,16 +125,6 @@ fn mentioning_the_realm_tag_in_a_comment_or_unused_local_does_not_hide_a_conflic
                 }"#},
             "b same-slot takes-over",
         ),
-        // Once the realm tag's key is in use, the unknown tags may set a realm, which would make
-        // this a different bucket.
-        (
-            &formatdoc! {r#"
-                {realm}
-                output "key" {{
-                  value = local.key
-                }}"#},
-            "",
-        ),
     ] {
         let b = format!("{more}\n{provider}{owner}");
         assert_conflicts([&owner, NOTIFICATION], [&b, ""], expected);
