@@ -12,7 +12,7 @@
 
 use std::borrow::Cow;
 
-use gantrycd_language::eval::{TextPattern, Value};
+use gantrycd_language::eval::{Marks, TextPattern, Value};
 use serde::Deserialize;
 use serde::de::value::Error as FormError;
 use smallvec::SmallVec;
@@ -389,7 +389,10 @@ impl<'a> RecordedName<'a> {
         if value.as_text() == Some(self.text) {
             return Some(true);
         }
-        if self.differs_from(value) {
+        if self.differs_from(value)
+            || value.all_marks().is_external()
+                && self.differs_from(&value.without_marks(Marks::EXTERNAL))
+        {
             return Some(false);
         }
         // A sensitive value, or an ID given instead of a name, can confirm the name but can't prove

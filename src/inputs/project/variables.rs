@@ -5,6 +5,7 @@
 //! knowing that it is uncertain. Every source contributes *layers*, which are merged in order of
 //! precedence. `input_sources` defines that order.
 
+mod external_files;
 pub(super) mod input_sources;
 pub(super) mod layers;
 mod process_environment;

@@ -247,7 +247,9 @@ impl Evaluator<'_> {
             ExpressionKind::Bool(value) => Ok(self.literal(Value::bool(*value), span)),
             ExpressionKind::Number(text) => Ok(self.eval_number(text, span)),
             ExpressionKind::Template(template) => match expression.literal() {
-                Some((text, inner)) => Ok(self.literal(Value::text(text), inner)),
+                Some((text, inner)) => Ok(self
+                    .literal(Value::text(text), inner)
+                    .with_marks(self.scope.mark_literal())),
                 None => self.eval_template(template, span, frame),
             },
             ExpressionKind::Tuple(elements) => self.eval_tuple(elements, frame),
@@ -289,6 +291,7 @@ impl Evaluator<'_> {
             _ => Value::unknown_of(Type::Number),
         };
         self.literal(value, span)
+            .with_marks(self.scope.mark_literal())
     }
 
     /// Post-processes the result of an operation, recording a possible error if it is unknown.

@@ -49,6 +49,11 @@ pub trait Scope {
         Marks::default()
     }
 
+    /// Returns the marks for each string and number that is written in the evaluated file.
+    fn mark_literal(&self) -> Marks {
+        Marks::default()
+    }
+
     /// The work budget that this evaluation shares with others. If `None`, the evaluation uses a
     /// fresh budget.
     fn budget(&self) -> Option<&Budget> {

@@ -102,6 +102,7 @@ impl Evaluator<'_> {
         match part {
             TemplatePart::Literal(literal, span) => {
                 self.append_text(literal, text);
+                text.marks |= self.scope.mark_literal();
                 self.add_piece(|| PieceText::Literal((**literal).into()), *span, text);
             }
             TemplatePart::Interpolation(inner) => {

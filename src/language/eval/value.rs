@@ -51,25 +51,34 @@ impl Marks {
     /// The value depends on a root module variable whose value is unknown.
     pub const UNKNOWN_INPUT: Self = Self(2);
 
+    /// The value comes from a file outside the repository. It is treated as sensitive, but the code
+    /// can't undo that with `nonsensitive`.
+    pub const EXTERNAL: Self = Self(4);
+
+    const FIRST_REFERENCE: u64 = 8;
+
     /// Returns the mark for values that depend on the unknown reference with this number. There is
-    /// only room for 62 references, so later ones produce an empty mark.
+    /// only room for 61 references, so later ones produce an empty mark.
     pub fn unknown_reference(number: usize) -> Self {
-        Self(4_u64.checked_shl(number as u32).unwrap_or(0))
+        Self(Self::FIRST_REFERENCE.unbounded_shl(number as u32))
     }
 
-    /// Whether the sensitive mark is set.
+    /// Whether the value must not be displayed.
     pub fn is_sensitive(self) -> bool {
         self.only_sensitive() != Self::default()
     }
 
-    /// Keeps only the sensitive mark.
-    pub(super) fn only_sensitive(self) -> Self {
-        Self(self.0 & Self::SENSITIVE.0)
+    pub fn is_external(self) -> bool {
+        self.0 & Self::EXTERNAL.0 != 0
     }
 
-    /// Removes the sensitive mark, keeping the marks for unknown references and inputs.
-    pub(super) fn only_references(self) -> Self {
-        Self(self.0 & !Self::SENSITIVE.0)
+    /// Keeps only the marks that hide a value.
+    pub(super) fn only_sensitive(self) -> Self {
+        Self(self.0 & (Self::SENSITIVE.0 | Self::EXTERNAL.0))
+    }
+
+    pub(super) fn without(self, other: Self) -> Self {
+        Self(self.0 & !other.0)
     }
 
     pub fn has_unknown_input(self) -> bool {
@@ -78,12 +87,12 @@ impl Marks {
 
     /// Whether the mark for any unknown reference is set.
     pub fn has_references(self) -> bool {
-        self.0 & !(Self::SENSITIVE.0 | Self::UNKNOWN_INPUT.0) != 0
+        self.0 >= Self::FIRST_REFERENCE
     }
 
     /// Iterates over the numbers of the unknown references whose marks are set.
     pub fn reference_numbers(self) -> impl Iterator<Item = usize> {
-        (0..62).filter(move |number| self.0 & Self::unknown_reference(*number).0 != 0)
+        (0..61).filter(move |number| self.0 & Self::unknown_reference(*number).0 != 0)
     }
 }
 
@@ -433,8 +442,13 @@ impl Value {
 
     /// Returns a copy with the sensitive mark removed at every level.
     pub fn to_nonsensitive(&self) -> Self {
+        self.without_marks(Marks::SENSITIVE)
+    }
+
+    /// Returns a copy with `marks` removed at every level.
+    pub fn without_marks(&self, marks: Marks) -> Self {
         self.map_all(&mut |value| Value {
-            marks: value.marks.only_references(),
+            marks: value.marks.without(marks),
             ..value
         })
     }

@@ -139,6 +139,60 @@ fn findings_quote_no_file_outside_the_repository_nor_the_process_environment() {
 }
 
 #[test]
+fn no_realm_or_id_shows_a_value_from_a_file_outside_the_repository() {
+    let (workspace, outside) = (Example::empty(), Example::empty());
+    outside.write("values", "realm = \"hunter2 text\"\nname = \"hunter2\"\n");
+    outside.write(
+        "code",
+        indoc! {r#"
+            resource "aws_vpc" "linked" {
+              tags = { "gantrycd:resource-identity-realm" = "hunter2 literal" }
+            }
+        "#},
+    );
+    for stack in ["a", "b"] {
+        let code = formatdoc! {r#"
+            terraform {{
+              backend "gcs" {{ bucket = "{stack}" }}
+            }}
+            variable "realm" {{}}
+            variable "name" {{}}
+            resource "aws_vpc" "v" {{
+              tags = {{ "gantrycd:resource-identity-realm" = var.realm }}
+            }}
+            resource "aws_s3_bucket" "b" {{
+              bucket = "acme-${{var.name}}"
+            }}
+        "#};
+        workspace.write(&format!("{stack}/main.tf"), code);
+        for (target, link) in [("values", "x.auto.tfvars"), ("code", "x.tf")] {
+            let link = workspace.path(&format!("{stack}/{link}"));
+            symlink(outside.path(target), link).unwrap();
+        }
+    }
+    for arguments in [
+        &["check", "--details"][..],
+        &["check", "--format", "json"],
+        &["check", "--format", "sarif"],
+        &["explain", "aws_s3_bucket.b"],
+        &["explain", "aws_vpc.v", "--format", "json"],
+        &["export"],
+    ] {
+        let out = run(workspace.root(), arguments).out;
+        assert!(!out.contains("hunter2"), "{out}");
+    }
+    // Hiding the values doesn't hide the findings.
+    let out = run(workspace.root(), &["check", "--format", "concise"]).out;
+    for finding in [
+        "a/main.tf:7:12: error[malformed-realm]",
+        "a/x.tf:1:1: error[malformed-realm]",
+        "a/main.tf:9:1: error[duplicate-identity]",
+    ] {
+        assert!(out.contains(finding), "{out}");
+    }
+}
+
+#[test]
 fn secrets_in_state_are_neither_printed_nor_stored() {
     let workspace = two_stacks();
     workspace.write("saved", state("b"));

@@ -353,6 +353,17 @@ impl Tag {
         let value = &entry.value;
         let resolved = match &value.data {
             ValueData::Null(_) => ResolvedTagValue::Absent,
+            // Unlike a sensitive value, this one reaches the state, so it is no mistake.
+            data if (tags.marks | value.marks).is_external() => {
+                return Self {
+                    key: entry.key_location.clone(),
+                    external_text: match data {
+                        ValueData::Text(text) => Some(text.clone()),
+                        _ => None,
+                    },
+                    ..Self::without_key(ResolvedTagValue::Unknown(Vec::new()))
+                };
+            }
             _ if tags.is_sensitive() || value.is_sensitive() => ResolvedTagValue::Sensitive,
             ValueData::Text(text) => ResolvedTagValue::Text(text.clone(), value.origin.clone()),
             ValueData::Number(number) => {
@@ -374,6 +385,7 @@ impl Tag {
             .filter(|it| is_unknown && it.is_computed);
         Self {
             unknown_origin: origin.cloned().map(Box::new),
+            external_text: None,
             value: resolved,
             key: entry.key_location.clone(),
         }

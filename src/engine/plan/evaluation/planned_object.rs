@@ -12,7 +12,7 @@ use gantrycd_identity::{
     Address, IdHash, Mode, OnConflict, PlacementPart, ProviderBehavior, ProviderRules,
     ResourceType, RowAttributes,
 };
-use gantrycd_language::eval::Value;
+use gantrycd_language::eval::{Marks, Value};
 
 use crate::model::ObjectScope;
 
@@ -61,13 +61,26 @@ pub(crate) trait PlannedObject {
     /// Predicts the ID of a new or renamed object, in the form of the attributes that its state
     /// will contain. Returns `None` unless the ID is certain.
     fn predict_id(&self) -> Option<RowAttributes> {
-        let argument = |name: &str| self.argument(name);
+        self.predict_id_from(&|name| self.argument(name))
+    }
+
+    /// Like [`Self::predict_id`], but also uses values from outside the repository. The result must
+    /// be redacted wherever it is shown.
+    fn predict_hidden_id(&self) -> Option<RowAttributes> {
+        let argument = |name: &str| self.argument(name).without_marks(Marks::EXTERNAL);
+        Some(RowAttributes {
+            has_sensitive_name: true,
+            ..self.predict_id_from(&argument)?
+        })
+    }
+
+    fn predict_id_from(&self, argument: &dyn Fn(&str) -> Value) -> Option<RowAttributes> {
         let placement = |part| {
             let label = || (part == PlacementPart::Account).then(|| self.label())?;
             self.placement(part).or_else(label)
         };
         self.id_provider()?
-            .predict_id(self.resource_type(), &argument, &placement)
+            .predict_id(self.resource_type(), argument, &placement)
     }
 
     /// Returns the hashes of a new object's host names and addresses, omitting any that aren't

@@ -112,7 +112,9 @@ impl Evaluation<'_> {
                 .ok()
         };
         let value = self.inputs.needs_outputs(name).then(from_outputs);
-        value.flatten().or_else(|| self.inputs.input(name))
+        let value = value.flatten().or_else(|| self.inputs.input(name))?;
+        let marks = (value.first_location()).map_or_default(|it| self.mark_file(&it.path));
+        Some(value.with_marks(marks))
     }
 
     /// Resolves a cluster or server address that Terragrunt interpolates into a generated file from

@@ -106,6 +106,10 @@ impl Scope for EvaluationScope<'_> {
         self.evaluation.generated_address(&self.file.path, span)
     }
 
+    fn mark_literal(&self) -> Marks {
+        self.evaluation.mark_file(&self.file.path)
+    }
+
     fn mark_unknown(&self, root: &str, names: &[&str], span: Span) -> Marks {
         self.collect_reference(root, names, span)
     }
@@ -271,6 +275,15 @@ impl Evaluation<'_> {
             beside
         } else {
             in_module
+        }
+    }
+
+    /// Returns the marks for the values that are written in a file.
+    pub(super) fn mark_file(&self, path: &Path) -> Marks {
+        if self.stack.external_files.contains(path) {
+            Marks::EXTERNAL
+        } else {
+            Marks::default()
         }
     }
 

@@ -22,6 +22,8 @@ pub struct Tag {
     pub key: Option<Location>,
     /// The expression that computes an unknown or sensitive value.
     pub(crate) unknown_origin: Option<Box<ValueOrigin>>,
+    /// A value from a file outside the repository. It counts as unknown, and must never be shown.
+    pub external_text: Option<Arc<str>>,
 }
 
 /// The evaluated value of a tag.
@@ -73,6 +75,7 @@ impl Tag {
             value,
             key: None,
             unknown_origin: None,
+            external_text: None,
         }
     }
 

@@ -73,7 +73,11 @@ pub(crate) fn predict_attributes(
     {
         return None;
     }
-    let predict = |evaluation: &Evaluation| evaluation.object_at(address)?.predict_id();
+    let has_external_files = !evaluations.stack.external_files.is_empty();
+    let predict = |evaluation: &Evaluation| {
+        let object = evaluation.object_at(address)?;
+        (object.predict_id()).or_else(|| has_external_files.then(|| object.predict_hidden_id())?)
+    };
     let attributes = evaluations.prove(Option::is_some, predict)?;
     evaluations
         .is_certainly_created(address)

@@ -24,6 +24,7 @@ use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_enco
 use serde::{Deserialize, Serialize};
 
 use crate::model::Stack;
+use crate::predict::{predict_attributes, with_evaluations};
 
 use super::lazy_stack::LazyStack;
 use super::stack_list::Stacks;
@@ -31,7 +32,7 @@ use super::stack_list::Stacks;
 /// The characters that are percent-encoded in the values of an ID built from a Terraform identity.
 const ENCODED_IN_IDS: &AsciiSet = &CONTROLS.add(b' ').add(b'%').add(b'&').add(b'=');
 
-/// The IDs in one stack's state that belong to objects with a sensitive name.
+/// The IDs of one stack's objects whose name is sensitive, or comes from outside the repository.
 #[derive(Serialize, Deserialize)]
 pub(super) struct SensitiveIds(Box<[ArcStr]>);
 
@@ -61,17 +62,38 @@ impl SensitiveIds {
         Self(
             ids.filter(|id| !id.is_empty() && *id != SENSITIVE)
                 .cloned()
+                .chain(list_external_ids(stack))
                 .collect(),
         )
     }
 }
 
+/// Lists the predicted IDs that contain a value from outside the repository.
+fn list_external_ids(stack: &Stack) -> Vec<ArcStr> {
+    if stack.external_files.is_empty() {
+        return Vec::new();
+    }
+    let ids = with_evaluations(stack, |evaluations| {
+        let rows = stack.rows.unpack_all().iter();
+        let hidden = rows.filter_map(|row| {
+            let attributes = predict_attributes(evaluations, row.planned_address())?;
+            let claim = row.planned_claim().or(row.possible_claim());
+            let claim = claim.or(row.kept_ignored_claim()).map(|it| &it.id);
+            let ids = claim.into_iter().chain(attributes.full_id()).cloned();
+            attributes.has_sensitive_name.then(|| Vec::from_iter(ids))
+        });
+        hidden.flatten().collect()
+    });
+    ids.unwrap_or_default()
+}
+
 pub(super) fn has_sensitive_names(stack: &StackInput) -> bool {
     (stack.state.as_ref()).is_some_and(|state| state.file.has_sensitive_names)
+        || !stack.external_files.is_empty()
 }
 
 impl LazyStack {
-    /// Returns the IDs in the state whose objects have a sensitive name. They are cached as part of
+    /// Returns the IDs whose objects have a sensitive name. They are cached as part of
     /// the `StackSummary`.
     pub fn sensitive_ids(&self) -> &[ArcStr] {
         if !has_sensitive_names(self) {

@@ -72,6 +72,7 @@ pub fn lone_module_input(module: &Arc<Module>, root: &Path) -> StackInput {
         completeness,
         schemas: Box::default(),
         input_variables: Arc::new(variables),
+        external_files: Arc::default(),
         readable_states: Default::default(),
         address_outputs: None,
         read_values: None,

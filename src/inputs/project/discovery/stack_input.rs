@@ -4,7 +4,7 @@
 //! Because the prediction is determined by these inputs, the analysis can compare them to tell
 //! which stacks need to be planned again after an edit.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -53,6 +53,8 @@ pub struct StackInput {
     pub schemas: Box<[Arc<ProviderSchema>]>,
     /// The values of the root module's variables.
     pub input_variables: Arc<InputVariables>,
+    /// The files outside the repository that supply the stack with values, which must not be shown.
+    pub external_files: Arc<BTreeSet<Arc<Path>>>,
     pub readable_states: ReadableStates,
     /// The outputs that contain the address of a cluster or server. They're derived from the other
     /// fields before any stack is planned.

@@ -19,6 +19,7 @@ use crate::github::repository::GithubRepositories;
 use crate::project::loading::layout::WorkspaceLayout;
 use crate::settings::{Settings, WorkspaceFile};
 
+use super::external_files::find_external_files;
 use super::layers::{InputVariables, VariableLayer};
 use super::unit_variables::UnitLayers;
 use super::variable_files::VariableFiles;
@@ -126,7 +127,11 @@ impl InputSources {
         let variables = variables.unwrap_or_default();
         let github = self.github.applying(&stack.directory);
         let scopes = stack.scopes(settings);
+        let modules = tree.iter().flat_map(|it| it.distinct_modules());
+        let links = (modules.flat_map(|it| &it.files).map(|it| &it.path))
+            .filter(|path| workspace.listing.symlinks.contains_key(&***path));
         StackInput {
+            external_files: find_external_files(root, &workspace.overlay, &variables, links),
             state_selection: StateSelection::new(workspace, github, &stack, backend.as_deref()),
             completeness: Completeness::new(
                 &stack,
@@ -166,7 +171,9 @@ impl InputSources {
         let backend = self.backend(&stack, tree.root_module());
         let mut variables = self.variables(&stack, tree.root_module(), backend.as_deref());
         variables.confirm_defaults(&old.input_variables.used_defaults);
+        let known = old.external_files.iter();
         StackInput {
+            external_files: find_external_files(&old.root, &old.overlay, &variables, known),
             definition: Arc::new(stack),
             tree: Some(Arc::new(tree)),
             backend,

@@ -68,7 +68,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
             // People also call `nonsensitive` on real secrets, for example to use them in
             // `for_each`, so keep anything but a Boolean hidden from display.
             if !evaluator.scope.is_inspection() || value.ty() == Type::Bool {
-                value.marks = value.marks.only_references();
+                value.marks = value.marks.without(Marks::SENSITIVE);
             }
             Ok(value)
         },

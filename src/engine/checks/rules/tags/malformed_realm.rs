@@ -104,6 +104,7 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
         let tag = configured.realm_tag();
         let scheme = configured.scheme;
         let finding = check_tag(tag, scheme, realm_use, findings)
+            .or_else(|| check_external(snapshot, stack, configured))
             .or_else(|| recorded::check(snapshot, stack, configured));
         let Some(mut finding) = finding else {
             continue;
@@ -216,6 +217,28 @@ fn check_tag(
     Some(finding)
 }
 
+/// Reports a malformed realm from a file outside the repository, without showing any part of it.
+fn check_external(
+    snapshot: &Snapshot,
+    stack: &Stack,
+    configured: &ResourceConfig,
+) -> Option<Finding> {
+    let (tag, scheme) = (configured.realm_tag(), configured.scheme);
+    scheme.parse_realm(tag.external_text.as_ref()?).err()?;
+    if resource_realm_use(snapshot, stack, configured) != RealmUse::Read {
+        return None;
+    }
+    let key = (tag.key.clone()).filter(|it| !stack.external_files.contains(&it.path));
+    let location = key.or_else(|| snapshot.resource_location(stack, configured.resource_id))?;
+    let mut finding = CHECK
+        .finding(location, "The realm is malformed")
+        .with_label("its value isn't shown, because it comes from outside the repository")
+        .with_note(CONSEQUENCE)
+        .with_help(advise_valid_realm(scheme));
+    finding.fix_data = FixData::WithoutFix;
+    Some(finding)
+}
+
 /// An invalid realm, and what is wrong with it.
 struct MalformedRealm {
     /// The realm itself or, if it is only partly known, the first invalid character in its known
@@ -296,11 +319,12 @@ fn finding(
         None => finding
             .with_label(error.to_string())
             .with_note(consequence)
-            .with_help(format!(
-                "give the tag a value of {}",
-                describe_valid_realms(scheme)
-            )),
+            .with_help(advise_valid_realm(scheme)),
     })
+}
+
+fn advise_valid_realm(scheme: &TagScheme) -> String {
+    format!("give the tag a value of {}", describe_valid_realms(scheme))
 }
 
 fn describe_valid_realms(scheme: &TagScheme) -> &'static str {

@@ -15,9 +15,10 @@
 //! invalid `/`.
 
 use gantrycd_analysis::Snapshot;
-use gantrycd_base::files::file_name;
+use gantrycd_base::files::{FileBoundary, Overlay, file_name};
 use gantrycd_identity::{TagScheme, opts_out};
 use gantrycd_inputs::config::{BlockHeader, ConfigFile, is_override, normalize_provider_source};
+use gantrycd_inputs::github::paths::find_repository_root;
 use gantrycd_inputs::project::{is_loaded_automatically, is_variables_file};
 use gantrycd_language::eval::{Value, ValueData, constant};
 use gantrycd_language::syntax::{Body, Expression};
@@ -32,7 +33,9 @@ use crate::model::{Finding, StackFindings};
 /// end in `tags` or `labels`.
 pub(super) fn check_file(snapshot: &Snapshot, file: &ConfigFile) -> Vec<Finding> {
     let mut findings = Vec::new();
-    if !file.mentions_gantrycd() {
+    // A finding quotes the realm, so a symlink must not lead us out of the repository.
+    let boundary = || FileBoundary::new(&snapshot.root, find_repository_root(&snapshot.root));
+    if !file.mentions_gantrycd() || !boundary().contains(&file.path, &Overlay::default()) {
         return findings;
     }
     let mut schemes: Vec<_> = snapshot.registry.tag_schemes().collect();
