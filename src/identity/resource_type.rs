@@ -494,11 +494,12 @@ impl ResourceType {
         self.id_lacks.contains(&PlacementPart::Region)
     }
 
-    /// Whether only one object in the whole cloud can have a given name, although the ID contains
-    /// an account, as with an Azure storage account.
+    /// Whether only one object in the whole cloud can have a given name, as with a bucket. The ID may
+    /// still contain an account, as that of an Azure storage account does.
     pub fn has_globally_unique_name(&self) -> bool {
         let mut rules = self.keys.rules.iter().map(|id| id.rule());
-        rules.any(|rule| rule.role == OverlapRole::Slot && rule.scope == Some(CLOUD_SCOPE))
+        self.has_global_name
+            || rules.any(|rule| rule.role == OverlapRole::Slot && rule.scope == Some(CLOUD_SCOPE))
     }
 
     /// Whether the type's objects may be regional: either the ID contains a region, or its form is

@@ -11,6 +11,7 @@ use gantrycd_claims::{
     RowOrStack, WaitReason,
 };
 use gantrycd_identity::overlap::OverlapRelation;
+use gantrycd_identity::{Address, ResourceType};
 use gantrycd_inputs::project::StackId;
 
 use super::steps::{Investigate, Step};
@@ -221,9 +222,17 @@ impl Finding {
         !self.is_merge_advice() || self.has_custom_severity
     }
 
-    /// Whether setting `scopes` for the stack would confirm or clear the finding.
+    /// Whether the finding is about equal names in a scope that may be unknown.
     pub fn asks_for_scope(&self) -> bool {
         self.code == codes::UNKNOWN_SCOPE
+    }
+
+    /// Like [`Self::asks_for_scope`], but excludes a globally unique name, which conflicts in any scope.
+    pub fn depends_on_scope(&self) -> bool {
+        let address = self.address.as_deref().and_then(Address::parse);
+        self.asks_for_scope()
+            && !address
+                .is_some_and(|it| ResourceType::find(&it.resource_type).has_globally_unique_name())
     }
 
     /// Whether the finding says that its stacks must wait until another stack has been applied.

@@ -257,23 +257,31 @@ impl NameReader<'_> {
             .behavior
             .placement_argument(PlacementPart::Account);
         // The `scopes` setting doesn't apply to a resource that sets its own `project`.
-        let (scope, missing_scope) = if account.is_some()
+        let is_global = ResourceType::find(&address.resource_type).has_globally_unique_name();
+        let (scope, missing_scope) = if is_global {
+            (None, None)
+        } else if account.is_some()
             || scope_argument.is_some_and(|it| !object.argument(it).is_null())
         {
             (account, None)
         } else {
             (object.label(), provider.missing_scope().cloned())
         };
+        let place = self
+            .evaluations
+            .find_place(&address, block)
+            .for_own_names(&address);
         Some(WrittenName {
             block: id,
             name,
             qualifiers,
             tags,
-            place: self
-                .evaluations
-                .find_place(&address, block)
-                .for_own_names(&address),
+            place: Place {
+                scope: place.scope.filter(|_| !is_global),
+                ..place
+            },
             needs_scope: match find_name_rule(&address.resource_type) {
+                _ if is_global => false,
                 Some(rule) => rule.has_scope(),
                 None => scope.is_some() || object.predict_id().is_none(),
             },

@@ -56,8 +56,10 @@ use std::convert;
 
 use gantrycd_analysis::{Snapshot, list_set_scopes};
 use gantrycd_base::cache::Digest;
-use gantrycd_claims::{OtherScope, PossibleCollision, UnscopedNames};
-use gantrycd_identity::Address;
+use gantrycd_claims::{
+    Conflict, OtherScope, PossibleCollision, RowRef, UnscopedNames, overlaps_with_keys_of,
+};
+use gantrycd_identity::{Address, ResourceType};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::ScopeKey;
 use rayon::prelude::*;
@@ -125,7 +127,10 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         let own = marked.get(&stack).map_or_default(Vec::as_slice);
         names.list_collisions(
             stack,
-            |address| !own.iter().any(|block| block.declares(stack, address)),
+            |address| {
+                !own.iter().any(|block| block.declares(stack, address))
+                    && !has_global_conflict(snapshot, stack, address)
+            },
             |key, other, scope| {
                 // If a scratch folder copies a deployed stack's name, only the copy gets a note.
                 !marked.contains_key(&other)
@@ -149,6 +154,22 @@ fn is_deployed(snapshot: &Snapshot, stack: StackId) -> bool {
     snapshot.stacks.lazy(stack).completeness.is_deployed()
 }
 
+/// Whether a resource has a globally unique name that `same-slot` already reports, whatever its scope.
+fn has_global_conflict(snapshot: &Snapshot, stack: StackId, address: &Address) -> bool {
+    if !ResourceType::find(&address.resource_type).has_globally_unique_name() {
+        return false;
+    }
+    let mut uses = snapshot.claims.facts(stack).overlap_uses.iter();
+    uses.any(|used| {
+        let row = RowRef {
+            stack,
+            row: used.row,
+        };
+        let mut conflicts = overlaps_with_keys_of(&snapshot.claims, row);
+        conflicts.any(Conflict::is_about_managed_object) && snapshot.address(row) == address
+    })
+}
+
 /// Builds the fix that adds an ignore comment to the resource or, if the resource is in a
 /// downloaded module, to the module call.
 fn ignore_fix(snapshot: &Snapshot, finding: &Finding) -> Option<Fix> {
@@ -166,7 +187,9 @@ fn find_typed_collision<'a>(
     block.stacks().find_map(|stack| {
         names.find_collision(
             stack,
-            |address| block.declares(stack, address),
+            |address| {
+                block.declares(stack, address) && !has_global_conflict(snapshot, stack, address)
+            },
             // Environments share blocks on purpose, so two stacks that use this same block only
             // collide if they also select the same credentials.
             |key, other, scope| {

@@ -23,7 +23,7 @@ use gantrycd_plan::{LazyStack, object_noun};
 use super::{CHECK, TypedBlock, has_same_login, identify_problem};
 use crate::evidence::outdated_copies::awaits_fetch;
 use crate::fixes::scope_fix::{NewScopes, add_scopes, format_key};
-use crate::model::steps::{Add, Investigate, Step};
+use crate::model::steps::{Add, Investigate, Revision, Step, Target};
 use crate::model::{Finding, Fix, Severity};
 
 pub(super) struct ScopeWording<'a> {
@@ -59,19 +59,32 @@ impl<'a> ScopeWording<'a> {
         }
         let fixes = self.list_fixes();
         let findings = blocks.into_iter().map(|(location, address)| {
-            self.finding(location, address, problem)
-                .with_step(self.help(!fixes.is_empty()))
-                .with_choices(fixes.clone())
+            let finding = self.finding(location, address, problem);
+            self.advise(finding, address, self.help(!fixes.is_empty()), &fixes)
         });
         findings.collect()
     }
 
     pub(super) fn finding_at(&self, block: &TypedBlock) -> Finding {
-        let fixes = self.list_fixes();
+        let (address, fixes) = (self.collision.addresses[0], self.list_fixes());
         let problem = identify_problem(self.collision, &[]);
-        self.finding(block.header.clone(), self.collision.addresses[0], problem)
-            .with_step(self.advise_setting(!fixes.is_empty()))
-            .with_choices(fixes)
+        let finding = self.finding(block.header.clone(), address, problem);
+        self.advise(
+            finding,
+            address,
+            self.advise_setting(!fixes.is_empty()).into(),
+            &fixes,
+        )
+    }
+
+    /// Adds the `step` and `fixes` that settle the scope. No scope separates globally unique names,
+    /// so such a resource needs another name instead.
+    fn advise(&self, finding: Finding, address: &Address, step: Step, fixes: &[Fix]) -> Finding {
+        if ResourceType::find(&address.resource_type).has_globally_unique_name() {
+            let target = Target::for_address(self.collision.stack, address);
+            return finding.with_step(target.revise(Revision::Rename(Vec::new(), None)));
+        }
+        finding.with_step(step).with_choices(fixes.to_vec())
     }
 
     fn finding(&self, location: Location, address: &Address, problem: Digest) -> Finding {
