@@ -29,7 +29,8 @@
 //! - `deletion` covers objects that survive when their resource is destroyed.
 //! - `endpoint` distinguishes a real cloud from an emulator.
 //! - `placeholder` represents the unknown parts of an ID, such as an account known only by a label.
-//! - `shown_id` writes an ID with its unknown parts named, for hovers.
+//! - `shown_id` writes an ID with its unknown parts named, for hovers. `shown_key` does the same
+//!   for the key of a resource that has no ID.
 //! - `import` builds the ID for an `import` block.
 //!
 //! Finding dependencies:
@@ -62,6 +63,7 @@ mod row;
 pub mod search;
 mod sensitive_attributes;
 pub mod shown_id;
+pub mod shown_key;
 mod tables;
 pub mod template;
 

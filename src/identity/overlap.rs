@@ -230,6 +230,13 @@ pub struct OverlapRule {
     _source: IgnoredAny,
 }
 
+impl OverlapRole {
+    /// Whether a rule with this role finds conflicts between two resources from their arguments.
+    pub fn is_compared(self) -> bool {
+        matches!(self, Self::Slot | Self::List | Self::Child)
+    }
+}
+
 impl OverlapRule {
     /// Instantiates a shared rule for one family of types, such as the `_binding` and `_member` IAM
     /// resources of one Google Cloud type. The family's name and key are prepended to the rule's

@@ -77,6 +77,13 @@ impl ShownId {
     }
 }
 
+/// Wraps text that may contain [`unknown_part`]s.
+impl From<String> for ShownId {
+    fn from(text: String) -> Self {
+        Self(text)
+    }
+}
+
 impl fmt::Display for ShownId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut pieces = self.0.split(START);
@@ -134,7 +141,7 @@ fn read_argument(path: &str, arguments: ShownArguments) -> Option<String> {
         .or_else(|| Some(arguments(&format!("{path}_prefix"))? + &unknown_part(GENERATED)))
 }
 
-fn name_placement(resource_type: &str, part: PlacementPart) -> Option<String> {
+pub(crate) fn name_placement(resource_type: &str, part: PlacementPart) -> Option<String> {
     Some(unknown_part(match part {
         PlacementPart::Account => ProviderRules::for_type(resource_type).behavior.scope_noun(),
         PlacementPart::Region => "region",

@@ -13,7 +13,7 @@ pub(crate) mod file_events;
 pub(crate) mod locations;
 pub(crate) mod notice;
 pub(crate) mod settings;
-mod shown_diagnostics;
+pub(crate) mod shown_diagnostics;
 pub(crate) mod typing;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -23,6 +23,7 @@ mod pipeline_log;
 pub(crate) mod query;
 mod related;
 pub(crate) mod remedy;
+mod shortened_ids;
 mod stack_report;
 mod suggestions;
 mod text;
@@ -31,7 +32,7 @@ mod values;
 
 pub use apply_order::ApplyOrder;
 pub(crate) use block_objects::{BlockObjects, list_state_readers};
-pub(crate) use compared_arguments::{describe_absent_id, is_compared_role};
+pub(crate) use compared_arguments::{describe_key, has_compared_key};
 pub use elsewhere::{RelationElsewhere, block_relations_elsewhere, relations_elsewhere};
 pub(crate) use endpoint::EndpointReport;
 pub use explanation::Explanation;
@@ -39,7 +40,7 @@ pub(crate) use explanation::{ConfiguredTag, ConfiguredTags};
 pub use explanation_json::explanation_json;
 pub use gap_table::GapRow;
 pub use harms::{harmful_findings, summarize_harms};
-pub(crate) use missing_identity::{Heading, MissingIdentity, Need, UNKNOWN};
+pub(crate) use missing_identity::{Heading, MissingIdentity, Need, UNKNOWN, UNKNOWN_TAGS};
 pub use missing_owner::MissingOwner;
 pub use phrases::{
     Markup, describe_dependency, describe_state, name_in_stack, row_name, suggest_stacks_in,
@@ -53,6 +54,7 @@ pub(crate) use related::{
     related_to_block, used_by_block, used_by_rows,
 };
 pub use related::{RowRelation, related_rows};
+pub(crate) use shortened_ids::shorten_id;
 pub use stack_report::StackReport;
 pub use text::{render_stacks, render_text};
 pub use values::ValueReport;

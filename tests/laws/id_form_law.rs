@@ -20,9 +20,9 @@ use super::law::{Violations, combine_attempts};
 static RECORDED: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"Identity `([^`]+)`( \(from its)?").unwrap());
 
-/// Captures the list of IDs or forms in a hover without state.
+/// Captures the IDs or forms on one line of a hover without state.
 static FORMS: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"(?:IDs? |identity: |module: )(`.*)").unwrap());
+    LazyLock::new(|| Regex::new(r"(?m)(?:IDs? |identity: |module: |^- [^:]*: )(`.*)").unwrap());
 
 /// The types whose recorded ARN can't fit an empty block: the first two have an argument whose
 /// default is part of the ARN, and the emulator leaves a part out of the others.
@@ -125,7 +125,7 @@ fn compare(with_state: &str, without_state: &str) -> Violations {
 }
 
 fn fits(id: &str, form: &str) -> bool {
-    static UNKNOWN_PART: LazyLock<Regex> = LazyLock::new(|| Regex::new("<[^>]*>").unwrap());
+    static UNKNOWN_PART: LazyLock<Regex> = LazyLock::new(|| Regex::new("<[^>]*>|…").unwrap());
     let texts: Vec<_> = UNKNOWN_PART.split(form).map(regex::escape).collect();
     // An Azure identity is lowercased, but its form is spelled as Azure does.
     let flags = if id.starts_with('/') { "(?i)" } else { "" };

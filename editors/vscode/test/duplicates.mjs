@@ -31,11 +31,12 @@ async function open(page, file) {
   });
 }
 
-async function assertFullyVisible(page, name) {
-  const type = page.locator('.view-line span span', { hasText: 'aws_s3_bucket' }).first();
-  await page.locator('.monaco-editor .squiggly-error').first().waitFor({ state: 'attached' });
-  // Point at the resource type, where terraform-ls has a hover too.
-  const target = { boundingBox: () => type.boundingBox().then(box => box && { ...box, x: box.x + 100 }) };
+async function assertFullyVisible(page, name, severity = 'error') {
+  const line = page.locator('.view-line', { hasText: 'aws_s3_bucket' }).first();
+  await page.locator(`.monaco-editor .squiggly-${severity}`).first().waitFor({ state: 'attached' });
+  // Point at the resource type, where terraform-ls has a hover too. A hint only covers two characters.
+  const offset = severity === 'hint' ? -14 : 100;
+  const target = { boundingBox: () => line.boundingBox().then(box => box && { ...box, x: box.x + offset }) };
   const hover = await waitUntil('both extensions answer', async () => {
     const shown = await showHover(page, target, `arn:aws:s3:::acme-${name}`);
     const hasFix = await shown
@@ -59,10 +60,15 @@ await runScenario(async () => {
   const file = path.join(WORKSPACE, 'applied/api/main.tf');
   await withEditor({ install: PACKAGE, beside: BESIDE, query: [['openFile', file]] }, async page => {
     await assertFullyVisible(page, 'applied');
-    for (const name of ['remote', 'shared']) {
+    for (const [name, directory, severity] of [
+      ['exports', 'library/exports'],
+      ['remote', 'remote/api'],
+      ['archive', 'library/archive', 'hint'],
+      ['shared', 'shared/api'],
+    ]) {
       await page.keyboard.press('Escape');
-      await open(page, `${name}/api/main.tf`);
-      await assertFullyVisible(page, name);
+      await open(page, `${directory}/main.tf`);
+      await assertFullyVisible(page, name, severity);
     }
     await page.locator('.monaco-hover:visible a', { hasText: 'duplicate-identity' }).first().click();
     await waitForRendered(page, 'duplicate-identity');

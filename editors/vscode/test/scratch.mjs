@@ -50,7 +50,7 @@ await runScenario(async () => {
     await line('aws_iam_role').waitFor();
     await showHover(page, line('aws_iam_role'), 'Incomplete ID arn:aws:iam::<account>:role/<var.prefix>-ci');
     await screenshot(page, 'incomplete-id');
-    await showHover(page, line('aws_s3_bucket_policy'), 'Compared with other stacks by bucket');
+    await showHover(page, line('aws_s3_bucket_policy'), 'No identity. Key: bucket');
     await screenshot(page, 'no-id');
   });
 });

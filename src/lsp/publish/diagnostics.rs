@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use gantrycd_base::text::{Source, escape_control_characters};
 use gantrycd_checks::{Check, Medium, Place, Severity, Text};
+use gantrycd_views::ide::HOVER_HEIGHT;
 use tower_lsp::ls_types as lsp;
 
 use crate::analysis::draft::{check_file, is_widely_shared};
@@ -20,6 +21,7 @@ use crate::protocol::help_pages;
 use crate::session::Session;
 use crate::session::document::Document;
 use crate::session::locations::{location, range};
+use crate::session::shown_diagnostics::measure_diagnostic;
 
 /// Returns a file's diagnostics from a finished analysis.
 pub(crate) fn list(session: &Session, view: &AnalysisView, path: &Path) -> Vec<lsp::Diagnostic> {
@@ -124,7 +126,13 @@ fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) 
     let problem = &shown.problem;
     let capabilities = session.capabilities();
     let range = source.map(|source| range(source, shown.span, capabilities.encoding));
-    let related = problem.text.related.iter().filter_map(|related| {
+    // In a shared block, the other sides of a conflict may be the very line that is underlined.
+    let elsewhere = problem
+        .text
+        .related
+        .iter()
+        .filter(|it| it.location != problem.location);
+    let related = elsewhere.filter_map(|related| {
         Some(lsp::DiagnosticRelatedInformation {
             location: location(session, snapshot, &related.location)?,
             message: related.message.clone(),
@@ -136,13 +144,16 @@ fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) 
         .flatten();
     let is_unnecessary = problem.is_unnecessary() && capabilities.unnecessary_tag;
     let place = Place::new(snapshot, &problem.location.path);
-    let lines = (problem.text).diagnostic_lines(&place, choose_medium(session, &problem.text));
+    let medium = choose_medium(session, &problem.text);
     // Redact sensitive IDs here, because the transport's final redaction pass doesn't know about a
     // draft's stacks.
     let prepare =
         |line: String| escape_control_characters(&snapshot.stacks.redaction().apply(line));
-    let lines = lines.into_iter().map(prepare);
-    lsp::Diagnostic {
+    let write = |text: &Text| {
+        let lines = text.diagnostic_lines(&place, medium).into_iter();
+        Vec::from_iter(lines.map(prepare)).join("\n")
+    };
+    let mut diagnostic = lsp::Diagnostic {
         range: range.unwrap_or_default(),
         severity: Some(match problem.severity {
             Severity::Error => lsp::DiagnosticSeverity::ERROR,
@@ -153,13 +164,33 @@ fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) 
         code: Some(lsp::NumberOrString::String(problem.main().code.into())),
         source: Some("gantrycd".into()),
         code_description: help_page.map(|uri| lsp::CodeDescription { href: uri.clone() }),
-        message: lines.into_iter().collect::<Vec<_>>().join("\n"),
+        message: write(&problem.text),
         tags: is_unnecessary.then(|| vec![lsp::DiagnosticTag::UNNECESSARY]),
         related_information: capabilities.related_information.then(|| related.collect()),
         data: problem.headline().map(|headline| {
             let headline = snapshot.stacks.redaction().apply(headline.to_owned());
             serde_json::json!({ "headline": headline })
         }),
+    };
+    if (problem.main().conflict.as_ref()).is_some_and(|it| it.is_about_managed_object()) {
+        leave_room_for_hover(&mut diagnostic, || write(&problem.text.without_reasons()));
+    }
+    diagnostic
+}
+
+/// Shortens the diagnostic for a duplicate until the resource's ID and one more line fit below it.
+/// The reasons go first, since the title implies them. Then go the related locations after the first,
+/// whose stacks the hover links to.
+fn leave_room_for_hover(diagnostic: &mut lsp::Diagnostic, brief_message: impl FnOnce() -> String) {
+    let is_too_high = |it: &lsp::Diagnostic| measure_diagnostic(it) + 2 > HOVER_HEIGHT;
+    if is_too_high(diagnostic) {
+        diagnostic.message = brief_message();
+    }
+    while is_too_high(diagnostic)
+        && let Some(related) = diagnostic.related_information.as_mut()
+        && related.len() > 1
+    {
+        related.pop();
     }
 }
 

@@ -160,14 +160,40 @@ fn list_stacks_at_header(file: &OpenFile, span: Span) -> Option<BTreeSet<StackId
 pub(super) fn may_need_fetch(file: &OpenFile, span: Span) -> bool {
     list_stacks_at_header(file, span).is_some_and(|own| {
         let mut stacks = file.snapshot.stacks.iter_lazy();
-        stacks.any(|it| lacks_remote_state(it)) || !describe_own_states(file, &own).is_empty()
+        stacks.any(|it| lacks_remote_state(it))
+            || !describe_own_states(file, &own).is_empty()
+            || is_not_kept_current(file, &own)
     })
+}
+
+fn is_not_kept_current(file: &OpenFile, own: &BTreeSet<StackId>) -> bool {
+    let (repository, own) = name_in_repository(file, own);
+    let history = file.server.fetcher.history(&repository.root);
+    (history.obstacles(repository).iter()).any(|(id, _)| own.contains(id))
+}
+
+/// Returns the file's repository, and the names that its fetch history has for `stacks`. Those lack
+/// the repository prefix.
+fn name_in_repository<'a>(
+    file: &OpenFile<'a>,
+    stacks: &BTreeSet<StackId>,
+) -> (&'a Snapshot, BTreeSet<StackId>) {
+    let snapshot = file.snapshot;
+    let rename =
+        |id: &StackId| StackId::new(&snapshot.name_in_repository(snapshot.stacks.lazy(*id)));
+    let repository = file.view.find_repository(&file.path).unwrap_or(snapshot);
+    (repository, stacks.iter().map(rename).collect())
 }
 
 /// Collects what the hover at `span` needs to know about fetching state.
 pub(super) fn find_hints(file: &OpenFile, span: Span) -> StateHints {
+    let line = file.range(span).start.line;
+    let hints = StateHints {
+        diagnostic_height: file.session.measure_diagnostics(&file.path, line),
+        ..StateHints::default()
+    };
     let Some(own) = list_stacks_at_header(file, span) else {
-        return StateHints::default();
+        return hints;
     };
     let snapshot = file.snapshot;
     let is_outdated = list_outdated(snapshot).iter().any(|id| own.contains(id));
@@ -182,6 +208,7 @@ pub(super) fn find_hints(file: &OpenFile, span: Span) -> StateHints {
         fetch_action: fetcher
             .may_suggest_fetch(snapshot.top_directory_of(&file.path))
             .then_some(title),
+        ..hints
     }
 }
 
@@ -210,27 +237,9 @@ fn describe_own_states(file: &OpenFile, own: &BTreeSet<StackId>) -> Vec<String> 
     {
         lines.push(format!("{age} and predates {}", quote(&base.name)));
     }
-    // The fetch history uses stack names without the repository prefix.
-    let names = own
-        .iter()
-        .map(|id| snapshot.name_in_repository(snapshot.stacks.lazy(*id)));
-    let own: BTreeSet<_> = names.map(|it| StackId::new(&it)).collect();
-    let snapshot = file.view.find_repository(&file.path).unwrap_or(snapshot);
-    let history = file.server.fetcher.history(&snapshot.root);
-    if let Some((id, obstacle)) = history
-        .obstacles(snapshot)
-        .iter()
-        .find(|(id, _)| own.contains(id))
-    {
-        if lines.is_empty() {
-            lines.extend(describe_age(snapshot, &[*id]));
-        }
-        lines.push(format!(
-            "The state of {id} can't be kept current, because {}",
-            obstacle.reason
-        ));
-    }
-    let failure = history.describe_failure(snapshot, |id| own.contains(&id));
+    let (repository, own) = name_in_repository(file, own);
+    let history = file.server.fetcher.history(&repository.root);
+    let failure = history.describe_failure(repository, |id| own.contains(&id));
     lines.extend(failure.map(|text| format!("The last fetch failed. {text}")));
     lines
 }

@@ -11,6 +11,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use gantrycd_checks::{Check, SYNTAX};
+use gantrycd_views::ide::measure_height;
 use tower_lsp::ls_types::{Diagnostic, DiagnosticSeverity, NumberOrString};
 
 use super::Session;
@@ -23,11 +24,12 @@ pub(crate) struct ShownDiagnostics {
     incomplete: BTreeSet<Arc<Path>>,
 }
 
-/// The parts of a diagnostic that are used to recognize it again after a keystroke.
+/// The parts of a diagnostic that are used to recognize it again after a keystroke, and its size.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Mark {
     kind: (&'static str, Option<DiagnosticSeverity>),
     line: u32,
+    height: usize,
 }
 
 impl Mark {
@@ -39,11 +41,29 @@ impl Mark {
         Self {
             kind: (check.map_or("", |it| it.code), diagnostic.severity),
             line: diagnostic.range.start.line,
+            height: measure_diagnostic(diagnostic),
         }
     }
 }
 
+/// Counts the lines that a diagnostic takes up in VS Code's hover, which adds the code to its
+/// message, and a file name, a position and half a line of margin to each related location.
+pub(crate) fn measure_diagnostic(diagnostic: &Diagnostic) -> usize {
+    let related = diagnostic.related_information.iter().flatten();
+    let margins = related.clone().count().div_ceil(2);
+    let related = related.map(|it| measure_height(&format!("main.tf(1, 1): {}", it.message)));
+    let message = format!("{} gantrycd(duplicate-identity)", diagnostic.message);
+    measure_height(&message) + related.sum::<usize>() + margins
+}
+
 impl Session {
+    /// Counts the lines that the diagnostics which start on `line` add to a hover there.
+    pub(crate) fn measure_diagnostics(&self, path: &Path, line: u32) -> usize {
+        let shown = self.shown_diagnostics.lock();
+        let marks = shown.by_file.get(path).into_iter().flatten();
+        marks.filter(|it| it.line == line).map(|it| it.height).sum()
+    }
+
     /// Takes the set of files with withheld diagnostics, so that they can be published again.
     /// Returns an empty set while the user is still typing.
     pub(crate) fn take_withheld_files(&self) -> BTreeSet<Arc<Path>> {

@@ -19,7 +19,7 @@ use gantrycd_inputs::config::BlockRef;
 use gantrycd_inputs::project::is_editable;
 use gantrycd_language::eval::Location;
 
-use crate::report::ResourceReport;
+use crate::report::{ResourceReport, has_compared_key};
 use crate::setup::scope_blocks::list_group_fixes;
 
 /// A code action offered to the editor.
@@ -114,7 +114,7 @@ fn list_fixes<'a>(file: &FileProblems<'a>, selected: &[&Anchor<'a>]) -> Vec<Offe
     }
     if let Some(anchor) = selected
         .iter()
-        .find(|anchor| anchor.finding.asks_for_scope())
+        .find(|anchor| anchor.finding.depends_on_scope())
         && let Some(stack) = anchor.finding.stack()
     {
         offer(&list_group_fixes(snapshot, stack), anchor.finding);
@@ -151,11 +151,14 @@ fn list_opt_outs(checkout: &Snapshot, problems: &FileProblems, cursor: Span) -> 
         {
             continue;
         }
-        let has_identity = checkout
+        let is_compared = |row| {
+            ResourceReport::new(checkout, row).identity().is_some()
+                || has_compared_key(checkout, row)
+        };
+        if checkout
             .rows_of(file, block.id)
             .into_iter()
-            .any(|row| ResourceReport::new(checkout, row).identity().is_some());
-        if has_identity
+            .any(is_compared)
             && let Some(fix) = ignore_comment_fix(checkout, &BlockRef::new(file, block.id))
             && FixValidator::new(checkout).passes(&fix)
         {

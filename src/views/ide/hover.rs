@@ -4,9 +4,11 @@
 //! the other submodules add their sections. Provider blocks and ignore comments explain their
 //! effect on identities, while variables and other names show their value in each stack.
 
+mod budget;
 mod configured_tags;
 mod declarations;
 mod identity;
+mod instance_list;
 mod instances;
 mod names;
 mod next_step;
@@ -36,6 +38,7 @@ use crate::report::markdown::{self, code, prose, stack_with_noun};
 use declarations::ORDINARY_COMMENT;
 use names::join_paragraphs;
 
+pub use budget::{HOVER_HEIGHT, measure_height};
 pub use next_step::StateHints;
 
 /// The contents of a hover, and the source range it applies to.

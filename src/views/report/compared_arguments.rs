@@ -1,60 +1,28 @@
 //! Says how a resource without an ID is compared with other stacks.
 //!
-//! Two `aws_iam_role_policy_attachment` resources conflict if they have the same `role` and
-//! `policy_arn`. The arguments come from the type's overlap rules.
+//! Two `aws_iam_role_policy_attachment` resources conflict if they have the same *key*, which
+//! consists of their account, role and policy.
 
-use gantrycd_base::text::{join_with, quote};
-use gantrycd_identity::ProviderRules;
-use gantrycd_identity::overlap::{OverlapRole, OverlapType};
-use gantrycd_identity::template::split_path;
-use gantrycd_inputs::config::MergedBlock;
+use gantrycd_analysis::Snapshot;
+use gantrycd_claims::RowRef;
+use gantrycd_identity::shown_key::ShownKey;
+use gantrycd_plan::overlap_uses_of_row;
 
-/// Whether a rule with this role finds conflicts between two resources from their arguments.
-pub(crate) fn is_compared_role(role: OverlapRole) -> bool {
-    matches!(
-        role,
-        OverlapRole::Slot | OverlapRole::List | OverlapRole::Child
-    )
+use super::Markup;
+
+/// Whether a resource instance is compared with other stacks by its key.
+pub(crate) fn has_compared_key(snapshot: &Snapshot, at: RowRef) -> bool {
+    let claims = &snapshot.claims;
+    claims.has_stack(at.stack)
+        && overlap_uses_of_row(&claims.facts(at.stack).overlap_uses, at.row)
+            .iter()
+            .any(|used| used.role().is_compared())
 }
 
-/// Says that a resource has no ID, and how it is compared instead.
-pub(crate) fn describe_absent_id(resource_type: &str, block: Option<&MergedBlock>) -> String {
-    let comparison = describe_compared_arguments(resource_type, block);
-    let comparison = comparison.unwrap_or_else(|| "Not checked for duplicates".to_owned());
-    format!("No identity. {comparison}")
-}
-
-/// Names the arguments by which a type is compared, or returns `None` if it isn't. Where a rule has
-/// alternatives, `block` shows which of them apply.
-pub(crate) fn describe_compared_arguments(
-    resource_type: &str,
-    block: Option<&MergedBlock>,
-) -> Option<String> {
-    let rules = OverlapType::find(resource_type)?.rules.iter();
-    let rules = rules.map(|id| id.rule());
-    let rule = rules
-        .filter(|it| is_compared_role(it.role))
-        .min_by_key(|it| it.role != OverlapRole::Slot)?;
-    let mut names = Vec::new();
-    for name in rule.naming_arguments() {
-        if !names.contains(&name) {
-            names.push(name);
-        }
-    }
-    let is_set = |path: &&str| {
-        let (name, _) = split_path(path);
-        block.is_some_and(|it| it.attribute(name).is_some() || it.has_blocks(&[name]))
-    };
-    if names.iter().any(is_set) {
-        names.retain(is_set);
-    }
-    let key = match &names[..] {
-        [] if OverlapType::is_scope_wide(resource_type) => {
-            let scope = ProviderRules::for_type(resource_type).behavior.scope_noun();
-            format!("its {scope}")
-        }
-        [] => return None,
-        names => join_with("and", names.iter().map(quote)),
-    };
-    Some(format!("Compared with other stacks by {key}"))
+/// Formats a key, as in ``Key: role `ci`, policy `read` ``.
+pub(crate) fn describe_key(key: &ShownKey, markup: Markup) -> String {
+    let parts = key.0.iter();
+    let parts =
+        parts.map(|(name, value)| format!("{} {}", markup.reason(name), markup.code(value)));
+    format!("Key: {}", Vec::from_iter(parts).join(", "))
 }

@@ -8,14 +8,14 @@ use gantrycd_analysis::{Snapshot, lone_module};
 use gantrycd_base::text::{capitalize, join_briefly};
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::shown_id::ShownId;
+use gantrycd_identity::shown_key::{ShownKey, find_key_rule};
 use gantrycd_identity::{Address, Mode, NoIdentity, ProviderRules};
 use gantrycd_inputs::config::{BlockHeader, ConfigFile, MergedBlock};
 use gantrycd_inputs::project::{NodeId, ResourceId, StackId};
 use gantrycd_plan::predict::{KnownId, KnownParts, MissingPart, find_known_parts};
 use gantrycd_plan::{GapReason, Stack};
 
-use super::compared_arguments::{describe_absent_id, describe_compared_arguments};
-use super::{EndpointReport, GapRow, Markup};
+use super::{EndpointReport, GapRow, Markup, describe_key, shorten_id};
 
 const UNCONFIRMED_DEFAULT: &str =
     "it depends on a variable default that your pipeline may override";
@@ -26,6 +26,8 @@ pub(crate) const UNKNOWN: &str = "Identity unknown";
 const NO_IDENTITY: &str = "No identity";
 
 const NO_FORM: &str = "gantrycd doesn't know the form of this type's ID";
+
+pub(crate) const UNKNOWN_TAGS: &str = "its tags are unknown, and could set a realm";
 
 pub(crate) struct MissingIdentity {
     pub(crate) heading: Heading,
@@ -42,6 +44,8 @@ pub(crate) enum Heading {
         mode: Mode,
         uses_default: bool,
     },
+    /// The keys of the block's instances, which are never empty, after a sentence about their IDs.
+    Keys(&'static str, Vec<ShownKey>),
     /// The sentence for a block that has no ID to show.
     Text(String),
 }
@@ -73,10 +77,16 @@ impl Heading {
                 });
             }
             (KnownId::Absent | KnownId::Possible, _, Mode::Data) => return None,
-            (KnownId::Absent, ..) => describe_absent_id(resource_type, Some(block)),
-            (_, MissingPart::Tags, _) | (.., Mode::Data) => UNKNOWN.to_owned(),
-            _ => describe_compared_arguments(resource_type, Some(block))
-                .unwrap_or_else(|| UNKNOWN.to_owned()),
+            (KnownId::Absent, ..) if !known.keys.is_empty() => {
+                return Some(Self::Keys(NO_IDENTITY, known.keys.clone()));
+            }
+            (KnownId::Absent, ..) if find_key_rule(resource_type).is_some() => {
+                NO_IDENTITY.to_owned()
+            }
+            (KnownId::Absent, ..) => format!("{NO_IDENTITY}. Not checked for duplicates"),
+            (_, MissingPart::Tags, _) => UNKNOWN.to_owned(),
+            _ if known.keys.is_empty() => UNKNOWN.to_owned(),
+            _ => return Some(Self::Keys(UNKNOWN, known.keys.clone())),
         };
         Some(Self::Text(text))
     }
@@ -114,6 +124,11 @@ impl Heading {
                 mode,
                 uses_default,
             } => (ids, mode, uses_default),
+            Self::Keys(start, keys) => {
+                let others = (keys.len() > 1).then(|| format!(" (and {} more)", keys.len() - 1));
+                let key = describe_key(&keys[0], markup);
+                return format!("{start}. {key}{}", others.unwrap_or_default());
+            }
             Self::Text(text) => return markup.reason(text),
         };
         let start = match mode {
@@ -136,7 +151,17 @@ fn name_ids(ids: &[ShownId]) -> &'static str {
 }
 
 fn list_ids(ids: &[ShownId], markup: Markup) -> String {
-    join_briefly(ids.len(), ids.iter().map(|it| markup.code(it)))
+    let first = ids[0].to_string();
+    let others = ids[1..]
+        .iter()
+        .map(|it| shorten_id(&it.to_string(), &first));
+    join_briefly(
+        ids.len(),
+        [first.clone()]
+            .into_iter()
+            .chain(others)
+            .map(|it| markup.code(it)),
+    )
 }
 
 impl MissingIdentity {
@@ -204,10 +229,14 @@ impl Subject<'_> {
             (_, KnownId::Possible) if !self.has_compared_arguments() => {
                 (Some(NO_FORM.to_owned()), Need::Nothing)
             }
-            (_, KnownId::Absent | KnownId::Possible) => self.explain_by_arguments(),
+            (_, KnownId::Absent | KnownId::Possible) => self.explain_by_arguments(&known.keys),
             (MissingPart::Arguments { .. }, KnownId::Forms(ids)) if are_complete(ids) => {
                 let reason = "Not compared by ID, because the cloud may reject or rewrite this one";
                 (Some(reason.to_owned()), Need::Nothing)
+            }
+            (MissingPart::Tags, KnownId::Forms(ids)) if are_complete(ids) => {
+                let (cause, need) = self.explain_id(&known.missing, known.uses_default);
+                (Some(capitalize(&cause)), need)
             }
             (missing, KnownId::Forms(ids)) => {
                 let (cause, need) = self.explain_id(missing, known.uses_default);
@@ -233,7 +262,7 @@ impl Subject<'_> {
                 is_only_scope: true,
             } => return self.explain_scope(Need::Scope(self.scope_noun())),
             MissingPart::Endpoint => ("its provider may use a custom endpoint", Need::State),
-            MissingPart::Tags => ("its tags are unknown, and could set a realm", Need::State),
+            MissingPart::Tags => (UNKNOWN_TAGS, Need::State),
             MissingPart::Provider => ("its provider configuration is unknown", Need::State),
             MissingPart::UnknownInstances => {
                 ("the value of `count` or `for_each` is unknown", Need::State)
@@ -265,9 +294,9 @@ impl Subject<'_> {
         (format!("the {} is unknown", self.scope_noun()), need)
     }
 
-    /// Says why a resource that is normally compared by its arguments isn't. Fetching the state
-    /// wouldn't give it an ID, so that is never the next step.
-    fn explain_by_arguments(&self) -> (Option<String>, Need) {
+    /// Says why a resource that is normally compared by its arguments isn't, unless its `keys` show
+    /// what is missing. Fetching the state wouldn't give it an ID, so that is never the next step.
+    fn explain_by_arguments(&self, keys: &[ShownKey]) -> (Option<String>, Need) {
         let registry = &self.snapshot.registry;
         let gap = self.find_gap().filter(|_| {
             self.has_compared_arguments() && !self.stack.compares_all_instances(self.id, registry)
@@ -279,8 +308,11 @@ impl Subject<'_> {
                     .and_then(|it| it.missing_key());
                 self.explain_scope(key.map_or(Need::Nothing, Need::Endpoint))
             }
-            Some(GapReason::UnknownScope) => self.explain_scope(Need::Nothing),
             Some(GapReason::UnconfirmedDefault) => (UNCONFIRMED_DEFAULT.into(), Need::Variables),
+            Some(_) if keys.is_empty() || !keys.iter().all(ShownKey::is_complete) => {
+                return (None, Need::Nothing);
+            }
+            Some(GapReason::UnknownScope) => self.explain_scope(Need::Nothing),
             Some(gap) => {
                 let phrase = GapRow::of(gap).phrase;
                 return (Some(format!("Not compared yet ({phrase})")), Need::Nothing);
@@ -290,7 +322,7 @@ impl Subject<'_> {
     }
 
     fn has_compared_arguments(&self) -> bool {
-        describe_compared_arguments(self.resource_type, None).is_some()
+        find_key_rule(self.resource_type).is_some()
     }
 
     fn find_gap(&self) -> Option<GapReason> {

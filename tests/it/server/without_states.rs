@@ -124,19 +124,19 @@ fn hover_explains_why_a_resources_cloud_id_cannot_be_fully_predicted() {
         (
             "aws_s3_bucket_policy",
             r#"bucket = "files""#,
-            "No identity. Compared with other stacks by `bucket`",
+            "No identity. Key: bucket `files`",
             None,
         ),
         (
             "aws_route",
             "route_table_id = aws_route_table.t.id",
-            "No identity. Compared with other stacks by `route_table_id`",
-            Some("Not compared yet"),
+            "No identity. Key: route table `<aws_route_table.t.id>`",
+            None,
         ),
         (
             "kubernetes_namespace",
             r#"metadata { name = "web" }"#,
-            "No identity. Compared with other stacks by `metadata.name`",
+            "No identity. Key: name `web`",
             Some("`scopes = "),
         ),
         (

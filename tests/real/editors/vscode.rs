@@ -521,6 +521,35 @@ fn the_hover_of_a_duplicate_needs_no_scrolling() {
                 }
             }
         }
+        // Three stacks with long names call two modules, each with a bucket that has a fixed name.
+        // The blank line keeps the other extension's diagnostic off the first block.
+        workspace.write(
+            "library/archive/main.tf",
+            format!("\n{}", bucket("archive")),
+        );
+        workspace.write("library/exports/main.tf", "");
+        for stack in ["development", "staging", "production"] {
+            let stack = format!("environments/{stack}");
+            let code = formatdoc! {r#"
+                module "archive" {{
+                  source = "../../library/archive"
+                }}
+                module "exports" {{
+                  source = "../../library/exports"
+                }}
+                terraform {{
+                  backend "s3" {{
+                    bucket = "states"
+                    key = "{stack}"
+                  }}
+                }}
+            "#};
+            workspace.write(&format!("{stack}/main.tf"), code);
+        }
+        // An uncommitted bucket is underlined in its module, but a committed one only gets a hint.
+        gantrycd_support::git::run(workspace.root(), "init --initial-branch=main");
+        gantrycd_support::git::commit_all(workspace.root());
+        workspace.write("library/exports/main.tf", bucket("exports"));
         workspace
     });
 }

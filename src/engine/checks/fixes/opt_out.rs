@@ -28,16 +28,12 @@ pub(crate) fn may_opt_out(snapshot: &Snapshot, block: &BlockRef) -> bool {
     lacks_harm(snapshot, block, has_harm)
 }
 
-/// Whether a fix may add an ignore comment to a block. This is more lenient than `may_opt_out` for
-/// duplicates, because their identity may simply be wrong: it is enough that the comment hides no
+/// Whether a fix may add an ignore comment to a block. This is more lenient than `may_opt_out`,
+/// because we may simply be wrong about the object: it is enough that the comment hides no
 /// destruction.
 pub(crate) fn may_ignore(snapshot: &Snapshot, block: &BlockRef) -> bool {
     lacks_harm(snapshot, block, |snapshot, row| {
-        if is_duplicate(snapshot, row) {
-            has_loss(snapshot, row) || has_unread_manager(snapshot, row)
-        } else {
-            has_harm(snapshot, row)
-        }
+        has_loss(snapshot, row) || has_unread_manager(snapshot, row)
     })
 }
 

@@ -54,11 +54,22 @@ impl Text {
             .help
             .iter()
             .map(|it| format!("help: {}", it.describe(help_medium)));
-        let rest = reasons
-            .into_iter()
-            .chain(help)
-            .map(|line| place.shorten(&line));
+        // In a shared file, the title starts with the stack's name, so addresses needn't repeat it.
+        let named = (self.title.strip_prefix("Stack ")).and_then(|it| it.split_once(": "));
+        let shorten = |line: String| match named {
+            Some((name, _)) => line.replace(&format!("` in stack {name}"), "`"),
+            None => place.shorten(&line),
+        };
+        let rest = reasons.into_iter().chain(help).map(shorten);
         [self.title.clone()].into_iter().chain(rest).collect()
+    }
+
+    /// Returns a copy for an editor that is short of space, with only the title, caveats and help.
+    pub fn without_reasons(&self) -> Self {
+        let mut text = self.clone();
+        text.label = None;
+        text.notes.retain(FindingNote::is_caveat);
+        text
     }
 
     /// Picks the notes for a report: the consequences, then the caveats, then the details. The

@@ -9,13 +9,15 @@
 //! The role's name is spelled `<var.env>-shop-ci`. A secret is named like an unknown value, and its
 //! definition isn't followed.
 
+use gantrycd_identity::Mode;
+use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_identity::shown_id::unknown_part;
 use gantrycd_language::eval::{TextPattern, Value};
 use gantrycd_language::syntax::{Expression, ExpressionKind, TemplatePart};
 
 use super::patterns::is_directive;
-use super::{BlockInstance, Evaluation, EvaluationScope};
+use super::{BlockInstance, Evaluation, EvaluationScope, Repetition, is_repeated};
 
 /// How many variables and locals to follow for one argument, which also ends a cycle among them.
 const MAX_DEFINITIONS: usize = 32;
@@ -31,7 +33,8 @@ pub(crate) fn spell_argument(
     path: &str,
 ) -> Option<String> {
     let value = evaluation.argument_at(instance, path);
-    if value.is_null() || value.as_text() == Some("") {
+    let is_empty = value.is_collection() && value.children().next().is_none();
+    if value.is_null() || value.as_text() == Some("") || is_empty && value.is_wholly_known() {
         return None;
     }
     let spelled = instance.block.attribute(path).and_then(|argument| {
@@ -44,7 +47,17 @@ pub(crate) fn spell_argument(
         };
         spell_if_informative(&scope, &argument.value, &mut { MAX_DEFINITIONS })
     });
-    Some((visible_text(&value).or(spelled)).unwrap_or_else(|| unknown_part(path)))
+    let known = visible_text(&value).or_else(|| visible_list(&value));
+    Some(known.or(spelled).unwrap_or_else(|| unknown_part(path)))
+}
+
+fn visible_list(value: &Value) -> Option<String> {
+    let texts: Vec<_> = value
+        .elements()
+        .iter()
+        .map(visible_text)
+        .collect::<Option<_>>()?;
+    (!texts.is_empty() && !value.is_sensitive()).then(|| texts.join(", "))
 }
 
 fn visible_text(value: &Value) -> Option<String> {
@@ -86,7 +99,8 @@ fn spell(scope: &EvaluationScope, expression: &Expression, definitions_left: &mu
             is_true.map(|it| spell(scope, if it { then } else { otherwise }, definitions_left))
         }
         _ if value.is_sensitive() => None,
-        _ => spell_definition(scope, expression, definitions_left),
+        _ => spell_definition(scope, expression, definitions_left)
+            .or_else(|| spell_other_name(scope, expression, definitions_left)),
     };
     spelled.unwrap_or_else(|| name_gaps(scope, expression))
 }
@@ -102,6 +116,37 @@ fn spell_definition(
     *definitions_left = definitions_left.checked_sub(1)?;
     let expression = &definition.argument.value;
     spell_if_informative(&definition.scope(), expression, definitions_left)
+}
+
+/// Spells out the name of the resource that a reference such as `aws_iam_role.ci.name` points to.
+fn spell_other_name(
+    scope: &EvaluationScope,
+    reference: &Expression,
+    definitions_left: &mut usize,
+) -> Option<String> {
+    let ExpressionKind::Attribute(resource, argument) = &reference.kind else {
+        return None;
+    };
+    let ExpressionKind::Attribute(resource_type, name) = &resource.kind else {
+        return None;
+    };
+    let (evaluation, resource_type) = (scope.evaluation, resource_type.variable()?);
+    let module = evaluation
+        .stack
+        .node_module(evaluation.module_node(scope.instance));
+    let block = module.resource(Mode::Managed, resource_type, &name.text)?;
+    let definition = block.attribute(&argument.text)?;
+    if is_repeated(block) || !is_name_argument(resource_type, &argument.text) {
+        return None;
+    }
+    *definitions_left = definitions_left.checked_sub(1)?;
+    let scope = EvaluationScope {
+        repetition: &Repetition::Single,
+        file: definition.file,
+        loop_variables: &[],
+        ..*scope
+    };
+    spell_if_informative(&scope, &definition.value, definitions_left)
 }
 
 /// Names the gaps in an expression's known text after its unknown references: in order if there is

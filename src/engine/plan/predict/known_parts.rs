@@ -9,13 +9,15 @@ use std::sync::Arc;
 
 use gantrycd_identity::placeholder::{UNKNOWN_PART, has_placeholder};
 use gantrycd_identity::shown_id::{ShownId, lacks_id};
+use gantrycd_identity::shown_key::ShownKey;
 use gantrycd_identity::{
-    Address, IdentityRegistry, NoIdentity, PlacementPart, ProviderRules, ResourceType,
+    Address, IdentityRegistry, Mode, NoIdentity, PlacementPart, ProviderRules, ResourceType,
+    RowAttributes,
 };
 use gantrycd_inputs::project::ResourceId;
 
 use super::written_names::list_key_arguments;
-use super::{Planner, with_planner};
+use super::{Planner, with_evaluations, with_planner};
 use crate::evaluation::{
     BlockInstance, BlockInstances, Evaluation, Instance, InstanceId, PlannedObject, Repetition,
     has_id_attribute, spell_argument,
@@ -28,6 +30,8 @@ const MAX_INSTANCES: usize = 16;
 /// What is known about a resource whose identity can't be predicted.
 pub struct KnownParts {
     pub id: KnownId,
+    /// The distinct keys of the block's instances, unless `id` has their IDs.
+    pub keys: Vec<ShownKey>,
     /// Whether the ID depends on a variable default, which the user can override.
     pub uses_default: bool,
     pub missing: MissingPart,
@@ -96,11 +100,26 @@ pub fn find_known_parts(
             (KnownId::WithoutForm, false)
         };
         KnownParts {
+            keys: match id_form {
+                KnownId::Forms(_) => Vec::new(),
+                _ => find_keys(evaluation, stack, id, only, None),
+            },
             id: id_form,
             uses_default,
             missing: planner.find_missing_part(id, &instances[0], missing_in_id),
         }
     })
+}
+
+/// Returns the key of a resource instance in the state, if its type is compared by one.
+pub fn find_recorded_key(
+    stack: &StackContext,
+    id: ResourceId,
+    (address, recorded): (&Address, &RowAttributes),
+) -> Option<ShownKey> {
+    with_evaluations(stack, |it| {
+        find_keys(it.with_defaults, stack, id, Some(address), Some(recorded)).pop()
+    })?
 }
 
 impl Planner<'_> {
@@ -197,11 +216,7 @@ fn find_id<'a>(
     let evaluation = &evaluation.for_inspection();
     let mut forms = Vec::new();
     for instance in &list_instances(evaluation, stack, id, only) {
-        let provider = evaluation.placed_provider(instance);
-        let placement = |part| {
-            let known = evaluation.placement(provider.as_ref()?, part)?;
-            (!has_placeholder(&known)).then(|| known.to_string())
-        };
+        let placement = |part| spell_placement(evaluation, instance, part);
         let arguments = |path: &str| spell_argument(evaluation, instance, path);
         let form = ShownId::new((mode, resource_type), &arguments, &placement);
         forms.extend(form.filter(|it| !forms.contains(it)));
@@ -211,6 +226,36 @@ fn find_id<'a>(
         None if !ResourceType::find(resource_type).has_id_form() => KnownId::Possible,
         _ => KnownId::WithoutForm,
     }
+}
+
+fn find_keys<'a>(
+    evaluation: &Evaluation<'a>,
+    stack: &'a StackContext,
+    id: ResourceId,
+    only: Option<&Address>,
+    recorded: Option<&RowAttributes>,
+) -> Vec<ShownKey> {
+    let Some((Mode::Managed, resource_type, _)) = stack.resource(id).base().resource() else {
+        return Vec::new();
+    };
+    let evaluation = &evaluation.for_inspection();
+    let mut keys = Vec::new();
+    for instance in &list_instances(evaluation, stack, id, only) {
+        let placement = |part| spell_placement(evaluation, instance, part);
+        let arguments = |path: &str| spell_argument(evaluation, instance, path);
+        let key = ShownKey::new(resource_type, &arguments, recorded, &placement);
+        keys.extend(key.filter(|it| !keys.contains(it)));
+    }
+    keys
+}
+
+fn spell_placement(
+    evaluation: &Evaluation,
+    instance: &BlockInstance,
+    part: PlacementPart,
+) -> Option<String> {
+    let known = evaluation.placement(&*evaluation.placed_provider(instance)?, part)?;
+    (!has_placeholder(&known)).then(|| known.to_string())
 }
 
 /// Finds what keeps us from predicting the ID that the provider gives a resource, if anything.

@@ -7,20 +7,22 @@
 //! ```
 //!
 //! A block has several instances if it uses `count` or `for_each`, or if several stacks call its
-//! module. They are only listed separately if they differ.
+//! module. They are only listed separately if they differ, and only as far as the hover's
+//! [budget](super::budget) allows.
 
 use std::sync::Arc;
 
-use gantrycd_base::text::capitalize;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::NoIdentity;
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::OutputSource;
 
+use super::budget::fit;
+use super::instance_list::list_instances;
 use super::names::join_paragraphs;
-use super::{HoverPrinter, code, prose, stack_list, stack_phrase};
-use crate::report::{Heading, Markup, Need, UNKNOWN};
+use super::{HoverPrinter, prose, stack_list};
+use crate::report::{Heading, Markup, Need, UNKNOWN_TAGS};
 
 /// What the hover says about one instance of a block, or about the whole block in one stack.
 pub(super) struct Instance {
@@ -47,77 +49,37 @@ impl HoverPrinter<'_> {
         }
         // A long list is truncated, so put duplicates first to make sure that they are shown.
         rows.sort_by_cached_key(|row| self.snapshot.duplicate_of(*row).is_none());
-        let (instances, omitted) = self.list_instances(file, block, &rows);
-        let identity = match &instances[..] {
+        let (instances, omitted) = self.describe_instances(file, block, &rows);
+        let heading = match &instances[..] {
             [] if block.is_opted_out => {
-                vec![format!("No identity: {}.", NoIdentity::OptedOutByComment)]
+                Some(format!("No identity: {}.", NoIdentity::OptedOutByComment))
             }
-            [] => Vec::from_iter(Heading::describe_outside_stacks(
-                self.snapshot,
-                (file, block),
-                Markup::Markdown,
-            )),
-            _ => Vec::from_iter(self.describe_instances(&instances, omitted)),
+            [] => Heading::describe_outside_stacks(self.snapshot, (file, block), Markup::Markdown),
+            [first, ..] => Some(first.lines.join("  \n")).filter(|it| !it.is_empty()),
         };
-        let sections = [
-            identity,
-            self.describe_unshown_tags(file, block),
+        // The instances that we didn't describe have identities of their own.
+        let are_alike = instances.iter().all(|it| it.lines == instances[0].lines)
+            && (omitted == 0 || instances.iter().all(|it| !it.has_identity));
+        let mut reasons = instances.iter().filter_map(|it| it.reason.as_deref());
+        let blames_tags = reasons.any(|it| it.eq_ignore_ascii_case(UNKNOWN_TAGS));
+        let notes = [
+            if blames_tags {
+                Vec::new()
+            } else {
+                self.describe_unshown_tags(file, block)
+            },
             self.describe_reason(&instances),
-            self.describe_block_relations(file, block, &rows),
         ];
-        let mut lines = sections.concat();
-        // A list needs a blank line after it, or the next line would continue its last item.
-        let list = lines
-            .first()
-            .is_some_and(|it| it.starts_with("- "))
-            .then(|| lines.remove(0));
-        join_paragraphs([list, (!lines.is_empty()).then(|| lines.join("  \n"))])
-    }
-
-    fn describe_instances(&self, instances: &[Instance], omitted: usize) -> Option<String> {
-        let first = instances.first()?;
-        // Equal identities are a duplicate, so each one is named.
-        let is_alike = |it: &Instance| it.lines == first.lines;
-        let has_identities = instances.len() > 1 && first.has_identity;
-        if !has_identities && instances.iter().all(is_alike) {
-            return (!first.lines.is_empty()).then(|| first.lines.join("  \n"));
-        }
-        Some(self.list_separately(instances, omitted))
-    }
-
-    /// Formats instances as a bulleted list, because Neovim can't render a table.
-    pub(super) fn list_separately(&self, instances: &[Instance], omitted: usize) -> String {
-        let has_one_stack = instances.iter().all(|it| it.stack == instances[0].stack);
-        // Next to instances that say more, those that are entirely unknown are only counted.
-        let mut shown = Vec::from_iter(instances.iter().filter(|it| !it.lines.is_empty()));
-        let total = shown.len() + omitted;
-        if shown.iter().any(|it| it.lines != [UNKNOWN]) {
-            shown.retain(|it| it.lines != [UNKNOWN]);
-        }
-        let omitted = total - shown.len();
-        let items = shown.into_iter().map(|instance| {
-            let address = instance.row.map(|row| code(self.snapshot.address(row)));
-            let stack = stack_phrase(instance.stack.name());
-            let name = match address {
-                Some(address) if has_one_stack => address,
-                Some(address) => format!("{address} in {stack}"),
-                None if instances
-                    .iter()
-                    .filter(|it| it.stack == instance.stack)
-                    .count()
-                    > 1 =>
-                {
-                    format!(
-                        "{} in {stack}",
-                        code(format!("module.{}", instance.calls.join(".module.")))
-                    )
-                }
-                None => capitalize(&stack),
-            };
-            format!("- {name}: {}", instance.lines.join("  \n  "))
-        });
-        let omitted = (omitted > 0).then(|| format!("- and {omitted} more"));
-        Vec::from_iter(items.chain(omitted)).join("\n")
+        let relations = self.find_block_relations(file, block, &rows);
+        fit(self.hints.diagnostic_height, |shown| {
+            let list = || list_instances(self.snapshot, (&instances, omitted), shown.max(1));
+            let lines = (heading.clone().filter(|_| are_alike).into_iter())
+                .chain(notes.concat())
+                .chain(self.describe_block_relations(&relations, shown));
+            let lines = lines.reduce(|text, line| text + "  \n" + &line);
+            // A list needs a blank line after it, or the next line would continue its last item.
+            join_paragraphs([(!are_alike).then(list), lines])
+        })
     }
 
     /// Gives the first instance's reason for a missing identity, and any warning about stale state.

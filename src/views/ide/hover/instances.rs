@@ -14,7 +14,7 @@ use gantrycd_identity::{
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::{ResourceId, StackDefinition, StackId};
 use gantrycd_inputs::settings::StateSettings;
-use gantrycd_plan::overlap_uses_of_row;
+use gantrycd_plan::predict::find_recorded_key;
 
 use super::HoverPrinter;
 use super::identity::Instance;
@@ -22,7 +22,7 @@ use super::relations::has_several_in_one_stack;
 use crate::report::markdown::{code, prose, prose_with_names};
 use crate::report::{
     EndpointReport, IdentityStatus, Markup, MissingIdentity, Need, ResourceReport, UNKNOWN,
-    describe_absent_id, describe_state_age, is_compared_role,
+    describe_key, describe_state_age, has_compared_key,
 };
 
 /// The maximum number of uses of a module in which a block is evaluated for a hover.
@@ -34,7 +34,7 @@ const MAX_SEARCHED_CALLERS: usize = 100;
 impl HoverPrinter<'_> {
     /// Describes the first of `rows`, and the block as a whole in the stacks that have no row for
     /// it. Also returns how many were left out.
-    pub(super) fn list_instances(
+    pub(super) fn describe_instances(
         &self,
         file: &ConfigFile,
         block: &BlockHeader,
@@ -202,20 +202,24 @@ impl HoverPrinter<'_> {
         else {
             return None;
         };
-        let claims = &self.snapshot.claims;
-        let is_compared = claims.has_stack(at.stack)
-            && overlap_uses_of_row(&claims.facts(at.stack).overlap_uses, at.row)
-                .iter()
-                .any(|used| is_compared_role(used.role()));
         let address = self.snapshot.address(at);
-        let block = self.snapshot.row(at).resource_id;
-        let block = block.map(|id| self.snapshot.stack(at).resource(id));
-        let text = if is_compared {
-            describe_absent_id(&address.resource_type, block)
-        } else {
-            format!("No identity. Not checked for duplicates, because {reason}")
-        };
-        (address.mode == Mode::Managed).then(|| prose(&text))
+        if address.mode == Mode::Data {
+            return None;
+        }
+        if !has_compared_key(self.snapshot, at) {
+            return Some(prose(&format!(
+                "No identity. Not checked for duplicates, because {reason}"
+            )));
+        }
+        let stack = self.snapshot.stack(at);
+        let recorded = (
+            self.snapshot.planned_address(at),
+            &stack.record(at.row)?.row.attributes,
+        );
+        let key = (self.snapshot.row(at).resource_id)
+            .and_then(|id| find_recorded_key(stack, id, recorded));
+        let key = key.map(|it| format!(". {}", describe_key(&it, Markup::Markdown)));
+        Some(format!("No identity{}", key.unwrap_or_default()))
     }
 
     /// Formats an identity from the state. It says where a declared ID or a realm comes from.
@@ -271,6 +275,7 @@ fn describe_planned(report: &ResourceReport, planned: IdentityStatus) -> Option<
             )
         }
         IdentityStatus::NotInState => "The next apply removes it from the state".to_owned(),
+        IdentityStatus::UnknownId if report.recorded.identity().is_none() => return None,
         IdentityStatus::UnknownId => "Its ID after the next apply isn't known yet".to_owned(),
         IdentityStatus::NoIdentity(reason) if report.recorded.identity().is_some() => prose(
             &format!("The next apply removes this identity, because {reason}"),

@@ -4,12 +4,14 @@
 //! module call lists the objects that it manages. Variables, locals and outputs are handed off to
 //! the sibling modules `values` and `outputs`.
 
-use gantrycd_base::text::{MAX_NAMES, Span};
+use gantrycd_base::text::Span;
 use gantrycd_identity::Mode;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::is_module_file;
 use gantrycd_language::syntax::{Body, SyntaxPath};
 
+use super::budget::fit;
+use super::instance_list::list_instances;
 use super::units::has_claim;
 use crate::ide::file_syntax::{ArgumentKind, read_body};
 use crate::ide::namespace::Namespace;
@@ -120,16 +122,16 @@ impl HoverPrinter<'_> {
         known.retain(|row| has_claim(self.snapshot.row(*row)));
         let mut related = objects.related(self.snapshot);
         related.extend(used_by_rows(self.snapshot, &objects.rows));
-        let lines = self.describe_related(&objects.rows, related);
-        join_paragraphs([
-            (!known.is_empty()).then(|| {
-                self.list_separately(
-                    &self.describe_rows(&known),
-                    known.len().saturating_sub(MAX_NAMES),
-                )
-            }),
-            (!lines.is_empty()).then(|| lines.join("  \n")),
-        ])
+        let instances = self.describe_rows(&known);
+        let omitted = known.len() - instances.len();
+        fit(self.hints.diagnostic_height, |shown| {
+            let lines = self.describe_related(&objects.rows, &related, shown);
+            join_paragraphs([
+                (!known.is_empty())
+                    .then(|| list_instances(self.snapshot, (&instances, omitted), shown)),
+                (!lines.is_empty()).then(|| lines.join("  \n")),
+            ])
+        })
     }
 }
 

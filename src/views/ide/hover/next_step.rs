@@ -15,13 +15,15 @@ pub(super) const PROVIDE_VARIABLES: &str =
 
 const PROVIDE_OVERRIDES: &str = "If you override them, set `var_files` in `gantrycd.hcl`.";
 
-/// What only the language server knows about fetching a file's state.
+/// What only the language server knows about the state of a file's stacks and of the editor.
 #[derive(Default)]
 pub struct StateHints {
     /// The reasons why the cached state may be missing an apply.
     pub warnings: Vec<String>,
     /// The title of the quick fix that fetches state, if it is on offer.
     pub fetch_action: Option<&'static str>,
+    /// How many lines the diagnostics above the hover take up.
+    pub diagnostic_height: usize,
 }
 
 impl HoverPrinter<'_> {

@@ -10,7 +10,7 @@ use std::collections::{BTreeSet, HashSet};
 use gantrycd_analysis::has_same_login;
 use gantrycd_base::text::{MAX_NAMES, capitalize, join_briefly, join_first, join_with};
 use gantrycd_claims::{Confidence, RowRef, Timing, list_possible_managers};
-use gantrycd_identity::ProviderRules;
+use gantrycd_identity::{ProviderRules, ResourceType};
 use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 
 use super::{HoverPrinter, stack_phrase};
@@ -24,31 +24,62 @@ use crate::report::{
 /// The maximum number of related resources to name on one line. More are only counted.
 const MAX_LINKS: usize = 3;
 
+/// How a block relates to the resources in other stacks.
+pub(super) struct BlockRelations<'a> {
+    rows: &'a [RowRef],
+    related: Vec<RelatedRow>,
+    /// The lines about what isn't known to be related.
+    doubts: Vec<String>,
+}
+
 impl HoverPrinter<'_> {
-    /// Describes the resources in other stacks that are related to a block with these instances.
-    pub(super) fn describe_block_relations(
+    /// Finds the resources in other stacks that are related to a block with these instances.
+    pub(super) fn find_block_relations<'a>(
         &self,
         file: &ConfigFile,
         block: &BlockHeader,
-        rows: &[RowRef],
-    ) -> Vec<String> {
+        rows: &'a [RowRef],
+    ) -> BlockRelations<'a> {
         let snapshot = self.snapshot;
-        if rows.is_empty() {
-            let mut related = related_to_block(snapshot, file, block);
-            related.extend(used_by_block(snapshot, file, block));
-            return self.describe_related(&[], related);
-        }
-        let rows = &rows[..rows.len().min(MAX_NAMES)];
-        let mut related = related_and_used_rows(snapshot, rows);
-        if has_several_in_one_stack(rows) {
+        let first = &rows[..rows.len().min(MAX_NAMES)];
+        let mut related = if rows.is_empty() {
+            [related_to_block, used_by_block]
+                .map(|list| list(snapshot, file, block))
+                .concat()
+        } else {
+            related_and_used_rows(snapshot, first)
+        };
+        if has_several_in_one_stack(first) {
             related.retain(|it| it.relation != RowRelation::Claimant);
         }
-        let mut lines = match rows {
+        let mut doubts = match rows {
             [row] if related.is_empty() => self.describe_missing_owner(*row),
-            _ => self.describe_related(rows, related),
+            _ => Vec::new(),
         };
-        lines.extend(self.describe_possible_managers(rows));
-        lines
+        doubts.extend(self.describe_possible_managers(first));
+        BlockRelations {
+            rows,
+            related,
+            doubts,
+        }
+    }
+
+    pub(super) fn describe_block_relations(
+        &self,
+        found: &BlockRelations,
+        shown: usize,
+    ) -> Vec<String> {
+        let mut related = found.related.clone();
+        if shown == 0 {
+            related.retain(|it| {
+                !matches!(
+                    it.relation,
+                    RowRelation::Claimant | RowRelation::Overlapping
+                )
+            });
+        }
+        let lines = self.describe_related(found.rows, &related, shown.max(1));
+        [lines, found.doubts.clone()].concat()
     }
 
     /// Names the stacks that have an `unknown-scope` note about one of these instances.
@@ -56,7 +87,10 @@ impl HoverPrinter<'_> {
         let snapshot = self.snapshot;
         let mut stacks = BTreeSet::new();
         for row in rows.iter().filter(|it| snapshot.claims.has_stack(it.stack)) {
-            let Some(identity) = snapshot.row(*row).planned_claim() else {
+            // A globally unique name conflicts in any scope, which another line says.
+            let known = ResourceType::find(&snapshot.address(*row).resource_type);
+            let identity = snapshot.row(*row).planned_claim();
+            let Some(identity) = identity.filter(|_| !known.has_globally_unique_name()) else {
                 continue;
             };
             let own = snapshot.stacks.lazy(row.stack);
@@ -78,7 +112,7 @@ impl HoverPrinter<'_> {
     pub(super) fn describe_claimants(&self, row: RowRef) -> Vec<String> {
         let mut others = related_rows(self.snapshot, &[row]);
         others.retain(|it| it.relation == RowRelation::Claimant);
-        self.describe_related(&[row], others)
+        self.describe_related(&[row], &others, MAX_LINKS)
     }
 
     /// For a data source that reads an object no known stack manages, says so and lists objects
@@ -100,21 +134,26 @@ impl HoverPrinter<'_> {
         lines
     }
 
-    /// Formats related resources as links. A long list only links to the first one in each stack.
-    fn row_links(&self, rows: &[&RelatedRow]) -> String {
+    /// Formats related resources as at most `shown` links. A long list only links to the first one in
+    /// each stack.
+    fn row_links(&self, rows: &[&RelatedRow], shown: usize) -> String {
         let link = |text: String, related: &RelatedRow| match related.end.row() {
             Some(row) => self.markdown_link(text, self.snapshot.location(row)),
             None => self.markdown_link(text, locate_end(&related.end, self.snapshot)),
         };
         let by_stack = rows.chunk_by(|a, b| a.end.stack() == b.end.stack());
-        let stacks = by_stack.map(|it| link(stack_phrase(it[0].end.stack().name()), it[0]));
-        let stacks: Vec<_> = stacks.collect();
-        let list_stacks = || join_first(MAX_NAMES, stacks.len(), &stacks);
+        let stacks: Vec<_> = by_stack.map(|it| it[0]).collect();
+        let list_stacks = || {
+            let links = stacks
+                .iter()
+                .map(|it| link(stack_phrase(it.end.stack().name()), it));
+            join_first(shown.max(2), stacks.len(), links)
+        };
         // The duplicate's diagnostic names the blocks, and a second line would hide its quick fix.
         if rows[0].relation == RowRelation::Claimant && stacks.len() > 1 {
             return list_stacks();
         }
-        if rows.len() > MAX_LINKS {
+        if rows.len() > MAX_LINKS.min(shown) {
             return format!("{} resources in {}", rows.len(), list_stacks());
         }
         let links = rows.iter().map(|related| {
@@ -135,22 +174,34 @@ impl HoverPrinter<'_> {
     pub(super) fn describe_related(
         &self,
         own: &[RowRef],
-        mut related: Vec<RelatedRow>,
+        related: &[RelatedRow],
+        shown: usize,
     ) -> Vec<String> {
+        let mut related = related.to_vec();
         related.sort_by_key(|related| related.end.stack());
         let groups = group_by_phrase(&related).into_iter();
         groups
-            .map(|(_, rows)| self.describe_relation(own, &rows))
+            .map(|(_, rows)| self.describe_relation(own, &rows, shown))
             .collect()
     }
 
     /// Builds one sentence about `rows`, which must all have the same relation and timing.
-    fn describe_relation(&self, own: &[RowRef], rows: &[&RelatedRow]) -> String {
+    fn describe_relation(&self, own: &[RowRef], rows: &[&RelatedRow], shown: usize) -> String {
         let first = rows[0];
-        let (phrase, links) = (first.phrase(), self.row_links(rows));
+        // Links from a shared block to its own instances would all lead back here.
+        let is_shared = matches!(
+            first.relation,
+            RowRelation::Claimant | RowRelation::Overlapping
+        ) && first.shown_timing() != Timing::UntilApply
+            && rows.iter().all(|it| it.is_among(self.snapshot, own));
+        let stacks = rows.chunk_by(|a, b| a.end.stack() == b.end.stack()).count();
+        if is_shared && stacks > 1 {
+            return format!("Shared by {stacks} stacks that use this block");
+        }
+        let (phrase, links) = (first.phrase(), self.row_links(rows, shown));
         let lacks_state = |row: &RowRef| {
             !self.snapshot.knows_all_rows(row.stack)
-                || self.snapshot.row(*row).tentative_claim().is_some()
+                || self.snapshot.row(*row).possible_claim().is_some()
         };
         let sentence = match (first.shown_timing(), first.relation) {
             (_, RowRelation::Overlapping) => format!("conflicts with {links}"),

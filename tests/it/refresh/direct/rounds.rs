@@ -25,8 +25,7 @@ use super::aws::{self, ENDPOINTS, LOGGED_IN, backend};
 use super::editor::{HTTP, keep_current, list_commands};
 use super::gateway::{Request, respond};
 use crate::refresh::editor_steps::{
-    POLL_INTERVAL, SLOW_POLL_INTERVAL, assert_no_message, choose, position_of, refresh,
-    take_message,
+    POLL_INTERVAL, SLOW_POLL_INTERVAL, assert_no_message, choose, refresh, take_message,
 };
 
 /// The file in which `add_s3_stack` declares an `aws_sns_topic` for stack `a`.
@@ -52,20 +51,14 @@ fn use_credential_process(clone: &FreshClone, expiration: &str) {
     clone.home.write("keys", keys.to_string());
 }
 
-/// Runs a poll, and asserts that the status and the hover give `reason` and that a quick fix offers
-/// to fetch. The poll must neither show a message nor run a program.
+/// Runs a poll, and asserts that the status gives `reason` and that a quick fix offers to fetch. The
+/// poll must neither show a message nor run a program.
 fn assert_not_kept_current(clone: &FreshClone, editor: &mut TestEditor, reason: &str) {
     editor.advance(POLL_INTERVAL);
     let status = editor.status();
     assert!(
         status["notKeptCurrent"].to_string().contains(reason),
         "{status}"
-    );
-    let (line, column) = position_of(editor, TOPIC, "aws_sns_topic");
-    let (hover, _) = editor.hover(TOPIC, line, column).unwrap();
-    assert!(
-        hover.contains(reason) && hover.contains("The cached state of stack `a` is "),
-        "{hover}"
     );
     // The quick fix requests the same fetch as the status does.
     assert_eq!(

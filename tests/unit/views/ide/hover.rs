@@ -5,6 +5,7 @@
 //! resource instance: `arn=` sets its ARN, `id=` and `realm=` set gantrycd's tags, `all-realm=` is
 //! a realm inherited from `default_tags`, and `untaggable` omits the tag attributes.
 
+mod budget;
 mod names;
 mod untaggable;
 
@@ -94,10 +95,10 @@ fn data_source_hover_names_the_resource_that_manages_its_object() {
 fn resource_with_several_instances_lists_each_one() {
     assert_eq!(
         hover_at("resource \"aws_s3_bucket\" \"b\" {\n  for_each"),
-        "- `aws_s3_bucket.b[\"x\"]`: Identity `arn:aws:s3:::x`  \n  Identity after the next apply: \
+        "- `[\"x\"]`: Identity `arn:aws:s3:::x`  \n  Identity after the next apply: \
          `arn:aws:s3:::x` in realm `live`  \n  Also managed by [`aws_s3_bucket.b` in stack \
          `web`](web/main.tf:3) until the next apply\n\
-         - `aws_s3_bucket.b[\"y\"]`: Identity `arn:aws:s3:::y`  \n  Identity after the next apply: \
+         - `[\"y\"]`: `arn:aws:s3:::y`  \n  Identity after the next apply: \
          `arn:aws:s3:::y` in realm `live`"
     );
 }
@@ -313,9 +314,9 @@ fn hover_on_a_resource_with_count_shows_removal_and_duplicates_per_instance() {
         {state}"};
     assert_eq!(
         hover(&text).unwrap(),
-        "- `aws_s3_bucket.b[0]`: Identity `arn:aws:s3:::x`  \n  Also managed by \
+        "- `[0]`: Identity `arn:aws:s3:::x`  \n  Also managed by \
          `aws_s3_bucket.b[0]` in stack `b`\n\
-         - `aws_s3_bucket.b[1]`: Identity `arn:aws:s3:::y`  \n  The next apply removes it from the \
+         - `[1]`: `arn:aws:s3:::y`  \n  The next apply removes it from the \
          state  \n  Also managed by `aws_s3_bucket.b[1]` in stack `b`"
     );
 }

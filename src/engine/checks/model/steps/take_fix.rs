@@ -177,7 +177,7 @@ pub(super) fn describe_release(block: &str, has_import: bool) -> String {
         ""
     };
     format!(
-        "replace {block} (and {import}duplicated attachments) with a `removed` block that sets \
+        "replace {block} (and {import}any duplicated settings) with a `removed` block that sets \
          {KEEP_OBJECT}"
     )
 }
@@ -187,8 +187,8 @@ pub(super) fn describe_release(block: &str, has_import: bool) -> String {
 pub(crate) fn release_in_others(has_import: bool) -> String {
     let import = if has_import { ", its `import`" } else { "" };
     format!(
-        "in the others swap it{import} and duplicated attachments for `removed` blocks with \
-         {KEEP_OBJECT}"
+        "in the others replace it{import} and any duplicated settings with `removed` blocks that \
+         set {KEEP_OBJECT}"
     )
 }
 

@@ -103,12 +103,11 @@ fn no_identity_reason_without_comment(snapshot: &Snapshot, row_ref: RowRef) -> O
     }
     let reason = snapshot.registry.look_up(&record.row, false).err()?;
     let address = &record.row.address;
-    if reason == NoIdentity::UnsupportedProvider
-        && snapshot
-            .registry
-            .has_keys(&address.resource_type, &record.row.provider)
-        && OverlapType::find(&address.resource_type).is_some()
-    {
+    let may_have_keys = reason == NoIdentity::UnsupportedProvider
+        && (snapshot.registry).has_keys(&address.resource_type, &record.row.provider)
+        && OverlapType::find(&address.resource_type).is_some();
+    let mut uses = stack.ignored_overlap_uses.iter();
+    if may_have_keys || uses.any(|it| it.row == row_ref.row && it.role().is_compared()) {
         // The comment still has an effect, because it stops the resource from being compared by its
         // arguments (its overlap keys).
         return None;

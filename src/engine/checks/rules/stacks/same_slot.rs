@@ -59,7 +59,7 @@ use super::harm_wording::{
     FAILS_IF_DIFFERENT, describe_double_creation, doubt_failure, name_object,
 };
 use super::overlap::{self, OverlapWording};
-use crate::fixes::conflict_fixes;
+use crate::fixes::{conflict_fixes, ignore_fixes};
 use crate::model::steps::{Revision, Target};
 use crate::model::{Check, CheckScope, Finding, Severity, codes};
 use crate::remedies::kept_object::advise_on_loss;
@@ -71,10 +71,35 @@ pub(crate) const CHECK: Check = Check {
     page: include_str!("../../../../../docs/checks/same-slot.md"),
     severity: Severity::Error,
     scope: CheckScope::Conflicts(|snapshot, conflicts| {
-        overlap::findings(snapshot, conflicts, OverlapRelation::Slot, finding)
+        overlap::findings(snapshot, conflicts, OverlapRelation::Slot, |wording| {
+            let finding = finding(wording)?;
+            Some(match find_unknown_tags(wording) {
+                Some(row) => finding.with_unknown_tags_in(row.stack),
+                None => finding,
+            })
+        })
     }),
-    fixes: conflict_fixes,
+    fixes: |snapshot, finding| {
+        [conflict_fixes, ignore_fixes]
+            .into_iter()
+            .flat_map(|list| list(snapshot, finding))
+            .collect()
+    },
 };
+
+/// Returns a resource with unknown tags, unless the conflict exists without all such resources.
+fn find_unknown_tags(wording: &OverlapWording) -> Option<RowRef> {
+    let is_unknown = |row: RowRef| {
+        let uses = || overlap_uses(&wording.snapshot.claims, row).iter();
+        !row.stack.is_elsewhere() && uses().any(OverlapUse::has_unknown_tags)
+    };
+    let others = || wording.conflict.consumer_rows();
+    if wording.used.has_unknown_tags() {
+        Some(wording.cause)
+    } else {
+        others().next().filter(|_| others().all(is_unknown))
+    }
+}
 
 fn finding(wording: &OverlapWording) -> Option<Finding> {
     let used = wording.used;

@@ -837,3 +837,33 @@ fn ignore_changes_is_advised_only_if_the_iam_binding_is_in_the_state() {
         assert!(help.starts_with(start), "{help}");
     }
 }
+
+#[test]
+fn conflict_is_a_note_if_unknown_tags_may_set_a_realm() {
+    let owner = block("aws_s3_bucket_notification", r#"bucket = "logs""#);
+    let unknown = indoc! {r#"
+        provider "aws" {
+          default_tags {
+            tags = yamldecode(var.tags)
+          }
+        }
+    "#};
+    let text = workspace([&owner, NOTIFICATION], [&format!("{unknown}{owner}"), ""]);
+    let findings = checks::run(&Fixture::new(&text).snapshot(), &Default::default());
+    let found = Vec::from_iter(findings.iter().map(|it| (it.code, it.severity)));
+    assert_eq!(found, [("same-slot", checks::Severity::Information)]);
+}
+
+#[test]
+fn ignore_comment_is_offered_for_a_shared_setting_unless_it_hides_a_destruction() {
+    let owner = block("aws_s3_bucket_notification", r#"bucket = "logs""#);
+    let at_cursor = owner.replace("resource", "$0resource");
+    let is_offered = |b: &str| {
+        let text = workspace([&at_cursor, NOTIFICATION], [b, NOTIFICATION]);
+        actions(&text).iter().any(|it| it.starts_with("Ignore"))
+    };
+    assert!(is_offered(&owner));
+    assert!(!is_offered(
+        &owner.replace("bucket =", "count = 0\nbucket =")
+    ));
+}
