@@ -37,6 +37,8 @@ pub struct ComparedArgument {
     traits: SmallVec<ArgumentTrait, 8>,
     /// The value that the provider plans when the argument is omitted.
     default: Box<[ValueDigest]>,
+    /// For a switch that only forces replacement in one direction, the new value that does.
+    replacing_value: Option<bool>,
     /// How the effect varies by provider version. `None` if all versions agree.
     versions: Option<Box<VersionedArgument>>,
 }
@@ -47,6 +49,8 @@ struct VersionedArgument {
     /// A copy of the argument with [`ArgumentTrait::May`] added, for versions in which replacement
     /// is uncertain.
     possible: ComparedArgument,
+    /// Like `possible`, but with a `replacing_value`.
+    one_way: ComparedArgument,
 }
 
 /// A property of an argument. Any new value forces replacement unless the argument has
@@ -163,6 +167,7 @@ impl ComparedArgument {
             path_hashes: starts.collect(),
             traits,
             default: default.into(),
+            replacing_value: None,
             versions: None,
         };
         argument.set_versions(effects);
@@ -173,7 +178,15 @@ impl ComparedArgument {
         self.versions = effects.map(|effects| {
             let mut possible = self.clone();
             possible.traits.push(ArgumentTrait::May);
-            Box::new(VersionedArgument { effects, possible })
+            let one_way = Self {
+                replacing_value: effects.replacing_value(),
+                ..possible.clone()
+            };
+            Box::new(VersionedArgument {
+                effects,
+                possible,
+                one_way,
+            })
         });
     }
 
@@ -186,6 +199,7 @@ impl ComparedArgument {
         match versions.effects.find(version()?) {
             VersionEffect::Replaces => Some(self),
             VersionEffect::May => Some(&versions.possible),
+            VersionEffect::WhenOn | VersionEffect::WhenOff => Some(&versions.one_way),
             VersionEffect::Never => None,
         }
     }

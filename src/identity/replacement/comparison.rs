@@ -54,6 +54,10 @@ impl ComparedArgument {
             configured,
         };
         match comparison.find_change() {
+            ArgumentChange::Replaces if let Some(replacing) = self.replacing_value => {
+                let is_on = configured.digests.contains(&ValueDigest::from_bool(true));
+                choose(is_on != replacing, ArgumentChange::Replaces)
+            }
             ArgumentChange::Replaces if self.has(ArgumentTrait::May) => ArgumentChange::MayReplace,
             change => change,
         }

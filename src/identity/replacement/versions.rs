@@ -35,6 +35,10 @@ impl TryFrom<&str> for ProviderVersion {
 pub(super) enum VersionEffect {
     Replaces,
     May,
+    /// Only turning the switch on forces replacement.
+    WhenOn,
+    /// Only turning the switch off forces replacement.
+    WhenOff,
     Never,
 }
 
@@ -43,6 +47,15 @@ pub(super) enum VersionEffect {
 pub(super) struct VersionEffects(BTreeMap<ProviderVersion, VersionEffect>);
 
 impl VersionEffects {
+    /// Returns the value of a switch that forces replacement, if some version only replaces for one.
+    pub(super) fn replacing_value(&self) -> Option<bool> {
+        self.0.values().find_map(|effect| match effect {
+            VersionEffect::WhenOn => Some(true),
+            VersionEffect::WhenOff => Some(false),
+            _ => None,
+        })
+    }
+
     /// Infers the effect in `version` from the nearest sampled versions. If those on either side
     /// disagree, we don't know which release changed the behavior, so the result is `May`.
     pub(super) fn find(&self, version: ProviderVersion) -> VersionEffect {

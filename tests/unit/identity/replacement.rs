@@ -8,8 +8,8 @@
 
 use gantrycd_identity::replacement::ArgumentChange::{MayReplace, Replaces, Same, Unknown};
 use gantrycd_identity::replacement::{
-    ArgumentChange, ArgumentList, ComparedArgument, ConfiguredArgument, ProviderVersion,
-    RecordedArguments, ReplacementTable, ValueDigest,
+    ArgumentChange, ArgumentList, ComparedArgument, ConfiguredArgument, RecordedArguments,
+    ValueDigest,
 };
 use gantrycd_identity::{CLOUDS, Mode};
 use gantrycd_inputs::state::read;

@@ -630,3 +630,35 @@ fn print_predicted_replacements_in_real_workspaces() {
     println!("{compared} resources were compared with their block");
     assert!(compared > 0);
 }
+
+#[test]
+fn switch_only_forces_replacement_in_the_direction_that_the_provider_cannot_update() {
+    let file_system = "arn=arn:aws:elasticfilesystem:eu-west-1:111122223333:file-system/fs-1";
+    // Each case ends with the only new value that forces replacement in version 6.75.
+    for (resource_type, arn, argument, replacing) in [
+        ("aws_efs_file_system", file_system, "encrypted", true),
+        (
+            "aws_s3_bucket",
+            "arn=arn:aws:s3:::b",
+            "object_lock_enabled",
+            false,
+        ),
+    ] {
+        for (version, new) in [
+            ("6.46.0", true),
+            ("6.46.0", false),
+            ("6.75.0", true),
+            ("6.75.0", false),
+        ] {
+            let block = format!(r#"resource "{resource_type}" "x" {{ {argument} = {new} }}"#);
+            let state = format!("{resource_type}.x {arn} .{argument}={}", !new);
+            let is_replaced = version == "6.46.0" || new == replacing;
+            let expected = is_replaced.then(|| format!("{resource_type}.x: `{argument}` changes"));
+            assert_eq!(
+                predict(&(require("aws", version) + &block), &state),
+                Vec::from_iter(expected),
+                "{version} {block}"
+            );
+        }
+    }
+}

@@ -25,6 +25,8 @@ use crate::table;
 pub enum Effect {
     Replaces,
     May,
+    WhenOn,
+    WhenOff,
     Never,
 }
 
