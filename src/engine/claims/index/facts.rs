@@ -131,9 +131,16 @@ impl StackFacts {
         let mut tentative = Vec::new();
         for row in stack.rows.indices() {
             let resolved = &stack.rows[row];
-            let to_use = |identity| new_planned_manager_use(stack, row, identity);
-            ignored.extend(resolved.kept_ignored_claim().map(to_use));
-            tentative.extend(resolved.possible_claim().map(to_use));
+            let to_use =
+                |identity, is_recorded| new_planned_manager_use(stack, row, identity, is_recorded);
+            let has_record = stack.record(row).is_some();
+            ignored.extend(
+                resolved
+                    .kept_ignored_claim()
+                    .map(|it| to_use(it, has_record)),
+            );
+            // If the row has an object already, this claim is on the one that replaces it.
+            tentative.extend(resolved.possible_claim().map(|it| to_use(it, false)));
             add_object_uses(stack, row, &mut objects);
         }
         Self {
@@ -278,8 +285,13 @@ fn add_object_uses(stack: &Stack, row: RowId, uses: &mut Vec<ObjectUse>) {
 }
 
 /// Builds the use for a resource instance that manages `identity` after the next apply.
-fn new_planned_manager_use(stack: &Stack, row: RowId, identity: &Identity) -> ObjectUse {
-    let timing = Timing::new(stack.record(row).is_some(), true);
+fn new_planned_manager_use(
+    stack: &Stack,
+    row: RowId,
+    identity: &Identity,
+    is_recorded: bool,
+) -> ObjectUse {
+    let timing = Timing::new(is_recorded, true);
     ObjectUse {
         row,
         address: stack.address(row).clone(),
