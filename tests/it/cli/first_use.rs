@@ -379,7 +379,7 @@ fn hover_shows_the_identity_or_why_there_is_none() {
             "`arn:aws:s3:::photos` in realm `dev`",
         ),
         ("a", &realm(r#"sensitive("dev")"#), "the realm is sensitive"),
-        ("a", &realm("var.unset"), "its realm tag is unknown"),
+        ("a", &realm("var.unset"), "could set a realm"),
         (
             "a",
             r#"tags = { "gantrycd:resource-identity" = "null" }"#,

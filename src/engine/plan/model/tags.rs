@@ -22,7 +22,7 @@ pub struct Tag {
     pub key: Option<Location>,
     /// The expression that computes an unknown or sensitive value.
     pub(crate) unknown_origin: Option<Box<ValueOrigin>>,
-    /// A value from a file outside the repository. It counts as unknown, and must never be shown.
+    /// A value from a file outside the repository. It is treated as unknown, and never shown.
     pub external_text: Option<Arc<str>>,
 }
 

@@ -19,13 +19,14 @@ pub fn measure_height(text: &str) -> usize {
     lines.map(|length| length.div_ceil(WIDTH)).sum()
 }
 
-/// Returns the most detailed Markdown that fits next to `taken` other lines, or else the shortest.
-/// `render` receives the number of names to show in each list, or 0 if it should also leave out the
-/// stacks that the diagnostic names.
+/// Whether Markdown fits next to `taken` other lines.
+pub(super) fn fits(taken: usize, markdown: &str) -> bool {
+    taken + measure_height(&to_plain_text(markdown)) <= HOVER_HEIGHT
+}
+
+/// Returns the most detailed Markdown that [`fits`], or else the shortest. `render` receives the
+/// number of names to show in each list.
 pub(super) fn fit(taken: usize, render: impl Fn(usize) -> Option<String>) -> Option<String> {
-    let fits = |text: &String| taken + measure_height(&to_plain_text(text)) <= HOVER_HEIGHT;
-    let mut detailed = (1..=MAX_NAMES).rev().filter_map(&render);
-    detailed
-        .find(fits)
-        .or_else(|| render(usize::from(taken == 0)))
+    let mut detailed = (2..=MAX_NAMES).rev().filter_map(&render);
+    detailed.find(|it| fits(taken, it)).or_else(|| render(1))
 }

@@ -18,9 +18,10 @@ use gantrycd_inputs::config::{BlockHeader, ConfigFile};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::OutputSource;
 
-use super::budget::fit;
+use super::budget::{fit, fits};
 use super::instance_list::list_instances;
 use super::names::join_paragraphs;
+use super::relations::BlockRelations;
 use super::{HoverPrinter, prose, stack_list};
 use crate::report::{Heading, Markup, Need, UNKNOWN_TAGS};
 
@@ -71,15 +72,19 @@ impl HoverPrinter<'_> {
             self.describe_reason(&instances),
         ];
         let relations = self.find_block_relations(file, block, &rows);
-        fit(self.hints.diagnostic_height, |shown| {
-            let list = || list_instances(self.snapshot, (&instances, omitted), shown.max(1));
+        let render = |relations: &BlockRelations, shown| {
+            let list = || list_instances(self.snapshot, (&instances, omitted), shown);
             let lines = (heading.clone().filter(|_| are_alike).into_iter())
                 .chain(notes.concat())
-                .chain(self.describe_block_relations(&relations, shown));
+                .chain(self.describe_block_relations(relations, shown));
             let lines = lines.reduce(|text, line| text + "  \n" + &line);
             // A list needs a blank line after it, or the next line would continue its last item.
             join_paragraphs([(!are_alike).then(list), lines])
-        })
+        };
+        let taken = self.hints.diagnostic_height;
+        fit(taken, |shown| render(&relations, shown))
+            .filter(|text| taken == 0 || fits(taken, text))
+            .or_else(|| render(&relations.without_conflicts(), 1))
     }
 
     /// Gives the first instance's reason for a missing identity, and any warning about stale state.

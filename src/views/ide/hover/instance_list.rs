@@ -16,7 +16,7 @@ use super::identity::Instance;
 use super::{code, stack_phrase};
 use crate::report::{UNKNOWN, shorten_id};
 
-/// Lists the first `shown` kinds of `instances`. `omitted` counts further ones that weren't described.
+/// Lists the first `shown` of `instances`. `omitted` counts further ones that weren't described.
 pub(super) fn list_instances(
     snapshot: &Snapshot,
     (instances, omitted): (&[Instance], usize),

@@ -32,6 +32,19 @@ pub(super) struct BlockRelations<'a> {
     doubts: Vec<String>,
 }
 
+impl BlockRelations<'_> {
+    /// Drops the resources that conflict with the block, which its diagnostic names too.
+    pub(super) fn without_conflicts(mut self) -> Self {
+        self.related.retain(|it| {
+            !matches!(
+                it.relation,
+                RowRelation::Claimant | RowRelation::Overlapping
+            )
+        });
+        self
+    }
+}
+
 impl HoverPrinter<'_> {
     /// Finds the resources in other stacks that are related to a block with these instances.
     pub(super) fn find_block_relations<'a>(
@@ -69,16 +82,7 @@ impl HoverPrinter<'_> {
         found: &BlockRelations,
         shown: usize,
     ) -> Vec<String> {
-        let mut related = found.related.clone();
-        if shown == 0 {
-            related.retain(|it| {
-                !matches!(
-                    it.relation,
-                    RowRelation::Claimant | RowRelation::Overlapping
-                )
-            });
-        }
-        let lines = self.describe_related(found.rows, &related, shown.max(1));
+        let lines = self.describe_related(found.rows, &found.related, shown);
         [lines, found.doubts.clone()].concat()
     }
 
