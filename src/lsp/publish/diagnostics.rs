@@ -166,7 +166,7 @@ fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) 
         code_description: help_page.map(|uri| lsp::CodeDescription { href: uri.clone() }),
         message: write(&problem.text),
         tags: is_unnecessary.then(|| vec![lsp::DiagnosticTag::UNNECESSARY]),
-        related_information: capabilities.related_information.then(|| related.collect()),
+        related_information: Some(related.collect()),
         data: problem.headline().map(|headline| {
             let headline = snapshot.stacks.redaction().apply(headline.to_owned());
             serde_json::json!({ "headline": headline })
@@ -175,6 +175,8 @@ fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) 
     if (problem.main().conflict.as_ref()).is_some_and(|it| it.is_about_managed_object()) {
         leave_room_for_hover(&mut diagnostic, || write(&problem.text.without_reasons()));
     }
+    // Only now, so that every client gets the same message.
+    (diagnostic.related_information).take_if(|_| !capabilities.related_information);
     diagnostic
 }
 

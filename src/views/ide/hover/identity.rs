@@ -84,7 +84,7 @@ impl HoverPrinter<'_> {
         let taken = self.hints.diagnostic_height;
         fit(taken, |shown| render(&relations, shown))
             .filter(|text| taken == 0 || fits(taken, text))
-            .or_else(|| render(&relations.without_conflicts(), 1))
+            .or_else(|| render(&relations.without_own_instances(self.snapshot), 1))
     }
 
     /// Gives the first instance's reason for a missing identity, and any warning about stale state.

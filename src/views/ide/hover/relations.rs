@@ -7,6 +7,7 @@
 
 use std::collections::{BTreeSet, HashSet};
 
+use gantrycd_analysis::Snapshot;
 use gantrycd_analysis::has_same_login;
 use gantrycd_base::text::{MAX_NAMES, capitalize, join_briefly, join_first, join_with};
 use gantrycd_claims::{Confidence, RowRef, Timing, list_possible_managers};
@@ -33,14 +34,9 @@ pub(super) struct BlockRelations<'a> {
 }
 
 impl BlockRelations<'_> {
-    /// Drops the resources that conflict with the block, which its diagnostic names too.
-    pub(super) fn without_conflicts(mut self) -> Self {
-        self.related.retain(|it| {
-            !matches!(
-                it.relation,
-                RowRelation::Claimant | RowRelation::Overlapping
-            )
-        });
+    /// Drops the block's own instances in other stacks, which its diagnostic names too.
+    pub(super) fn without_own_instances(mut self, snapshot: &Snapshot) -> Self {
+        self.related.retain(|it| !it.is_among(snapshot, self.rows));
         self
     }
 }

@@ -130,6 +130,15 @@ impl DuplicateWording<'_> {
         if let Some(caveat) = finding.text.notes.last_mut().filter(|_| count > 1) {
             caveat.visibility = NoteVisibility::Reports;
         }
+        if self
+            .snapshot
+            .stack(tentative)
+            .record(tentative.row)
+            .is_some()
+        {
+            // A possible duplicate is too little to advise undoing a rename.
+            return finding.with_help("to be sure, check a saved plan with `--plan STACK=FILE`");
+        }
         finding.with_step(self.advise_on_new(tentative, Some(Alternative::IgnoreComment)))
     }
 
