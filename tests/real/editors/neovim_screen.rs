@@ -159,8 +159,10 @@ fn check_breaking_changes_on_screen(neovim: &Path) {
 
     // Close the hover by moving the cursor (`0j`), turn on Neovim's own display of diagnostics as
     // virtual lines, and undo. After the same edit, the message must appear only once.
+    editor.press(&["0j"]);
+    editor.wait_for(message);
     editor.press(&[
-        "0j:lua vim.diagnostic.config({ virtual_lines = true })",
+        ":lua vim.diagnostic.config({ virtual_lines = true })",
         "Enter",
         "u",
     ]);
