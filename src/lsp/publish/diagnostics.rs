@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use gantrycd_base::text::{Source, escape_control_characters};
 use gantrycd_checks::{Check, Medium, Place, Severity, Text};
+use gantrycd_claims::Harm;
 use gantrycd_views::ide::HOVER_HEIGHT;
 use tower_lsp::ls_types as lsp;
 
@@ -172,7 +173,9 @@ fn diagnostic(session: &Session, shown: &ShownProblem, source: Option<&Source>) 
             serde_json::json!({ "headline": headline })
         }),
     };
-    if (problem.main().conflict.as_ref()).is_some_and(|it| it.is_about_managed_object()) {
+    // A loss keeps its reasons, since the title doesn't say what causes it.
+    let conflict = problem.main().conflict.as_ref();
+    if conflict.is_some_and(|it| it.is_about_managed_object() && it.harm != Some(Harm::Destroys)) {
         leave_room_for_hover(&mut diagnostic, || write(&problem.text.without_reasons()));
     }
     // Only now, so that every client gets the same message.

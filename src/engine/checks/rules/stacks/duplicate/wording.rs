@@ -137,7 +137,7 @@ impl DuplicateWording<'_> {
             .is_some()
         {
             // A possible duplicate is too little to advise undoing a rename.
-            return finding.with_help("to be sure, check a saved plan with `--plan STACK=FILE`");
+            return finding.with_step(Investigate::Plan(vec![tentative.stack]));
         }
         finding.with_step(self.advise_on_new(tentative, Some(Alternative::IgnoreComment)))
     }
