@@ -91,7 +91,8 @@ impl<'a> EditEvidence<'a> {
     ) -> Option<Investigate> {
         let target = &revise.target;
         let stack = target.stack;
-        if self.snapshot.base_of(stack).is_none() || finding.is_tentative {
+        let is_deployed = || self.snapshot.stacks.lazy(stack).completeness.is_deployed();
+        if self.snapshot.base_of(stack).is_none() || finding.is_tentative && !is_deployed() {
             return revise.fallback_without_base();
         }
         let address = target.address.as_ref();

@@ -130,15 +130,6 @@ impl DuplicateWording<'_> {
         if let Some(caveat) = finding.text.notes.last_mut().filter(|_| count > 1) {
             caveat.visibility = NoteVisibility::Reports;
         }
-        if self
-            .snapshot
-            .stack(tentative)
-            .record(tentative.row)
-            .is_some()
-        {
-            // A possible duplicate is too little to advise undoing a rename.
-            return finding.with_step(Investigate::Plan(vec![tentative.stack]));
-        }
         finding.with_step(self.advise_on_new(tentative, Some(Alternative::IgnoreComment)))
     }
 
