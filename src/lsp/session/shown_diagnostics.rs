@@ -52,7 +52,11 @@ pub(crate) fn measure_diagnostic(diagnostic: &Diagnostic) -> usize {
     let related = diagnostic.related_information.iter().flatten();
     let margins = related.clone().count().div_ceil(2);
     let related = related.map(|it| measure_height(&format!("main.tf(1, 1): {}", it.message)));
-    let message = format!("{} gantrycd(duplicate-identity)", diagnostic.message);
+    let code = match &diagnostic.code {
+        Some(NumberOrString::String(code)) => code,
+        _ => "",
+    };
+    let message = format!("{} gantrycd({code})", diagnostic.message);
     measure_height(&message) + related.sum::<usize>() + margins
 }
 
