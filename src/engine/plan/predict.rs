@@ -64,7 +64,7 @@ pub use known_parts::{KnownId, KnownParts, MissingPart, find_known_parts, find_r
 pub(super) use lookup_names::{asks_for_other_object, is_instantiated, searches};
 pub use object_names::is_plain_name;
 pub(super) use object_names::name_argument;
-pub(super) use removal::find_destroy_flag;
+pub(super) use removal::{find_destroy_flag, find_removed_block, removed_block_destroys};
 pub(super) use successors::successors_in_unread_modules;
 pub use written_names::WrittenName;
 pub(crate) use written_names::list_written_names;

@@ -285,10 +285,10 @@ pub(crate) fn can_forget(stack: &Stack) -> bool {
         .module()
         .into_iter()
         .flat_map(|it| it.required_versions());
-    stack.tool().is_none_or(StackTool::can_forget)
-        && required.all(|constraint| {
-            StackTool::constraint_allows_removed_without_destroy(stack.tool(), constraint)
-        })
+    // A state doesn't tell us the tool's version, so there is no need to unpack it.
+    let tool = stack.declared_tool();
+    tool.is_none_or(StackTool::can_forget)
+        && required.all(|it| StackTool::constraint_allows_removed_without_destroy(tool, it))
 }
 
 pub fn removed_block(from: &str) -> String {

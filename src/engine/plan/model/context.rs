@@ -109,6 +109,11 @@ impl StackContext {
         self.toolchain.get_or_init(|| self.read_toolchain())
     }
 
+    /// Returns the tool that the stack's settings, version file or lock file name.
+    pub fn declared_tool(&self) -> Option<StackTool> {
+        self.toolchain().tool
+    }
+
     /// Returns the provider version that the next apply will use for a resource type, or `None` if
     /// the provider has no `ReplacementTable`.
     pub(crate) fn provider_version(&self, resource_type: &str) -> Option<ProviderVersion> {
@@ -159,9 +164,13 @@ impl StackContext {
         builder
     }
 
-    /// Whether Terraform or OpenTofu applies this stack, or `None` if that just depends on `PATH`.
+    /// Whether Terraform or OpenTofu applies this stack, or `None` if neither its files nor its
+    /// state show that.
     pub fn tool(&self) -> Option<StackTool> {
-        self.toolchain().tool
+        self.declared_tool().or_else(|| {
+            let mut rows = self.real_state()?.managed_rows();
+            rows.find_map(|row| StackTool::for_provider(&row.provider))
+        })
     }
 
     /// Whether the results so far are still valid for the toolchain on disk, because it is

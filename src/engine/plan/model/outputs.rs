@@ -221,7 +221,7 @@ fn declares_no_unseen_output(stack: &StackContext) -> bool {
         return false;
     };
     let depends_on_unknown_tool = root.without_tofu_files.as_ref().is_some_and(|other| {
-        stack.tool().is_none() && !other.outputs.names().eq(root.outputs.names())
+        stack.declared_tool().is_none() && !other.outputs.names().eq(root.outputs.names())
     });
     let has_all_files = match stack.unit.as_ref().filter(|unit| unit.gap.is_some()) {
         Some(unit) => {

@@ -10,8 +10,8 @@ use gantrycd_inputs::state::saved_plan::SavedPlan;
 use crate::model::{IdentityAfter, StackPlan};
 use crate::real_plan::{DeclaringBlocks, resolve_rows};
 
-use super::Planner;
 use super::import_risks::add_planned_risks;
+use super::{Planner, find_removed_block};
 
 impl Planner<'_> {
     /// Builds the stack's rows from a saved plan. Tags are still evaluated from the configuration,
@@ -48,6 +48,11 @@ impl Planner<'_> {
             return (Some(id), None);
         }
         let import = self.stack.imports_of(address).first().cloned();
-        (None, self.removed_block(address).or(import).map(Box::new))
+        (
+            None,
+            find_removed_block(self.stack, address)
+                .or(import)
+                .map(Box::new),
+        )
     }
 }

@@ -26,9 +26,9 @@ use crate::model::{
     StackPlan, Uncertainty,
 };
 
-use super::Planner;
 use super::data_sources::{configured_id, planned_identity};
 use super::existing_resources::ExistingResource;
+use super::{Planner, find_removed_block};
 
 impl Planner<'_> {
     /// Plans every resource instance in the state. A first pass follows moves and compares IDs, and
@@ -109,7 +109,8 @@ impl Planner<'_> {
         );
         row.extras.update(|it| it.moved_to = moved_to.map(Box::new));
         if resource_id.is_none() {
-            let refactoring_block = self.removed_block(row.planned_address()).map(Box::new);
+            let refactoring_block =
+                find_removed_block(self.stack, row.planned_address()).map(Box::new);
             row.extras
                 .update(|it| it.refactoring_block = refactoring_block);
         }

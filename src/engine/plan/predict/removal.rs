@@ -19,7 +19,7 @@ use gantrycd_inputs::state::RecordedRow;
 use gantrycd_language::eval::constant;
 
 use crate::evaluation::Evaluations;
-use crate::model::{Action, Change, IdentityAfter, PlanReason, ResolvedRow};
+use crate::model::{Action, Change, IdentityAfter, PlanReason, ResolvedRow, StackContext};
 
 use super::Planner;
 
@@ -74,7 +74,7 @@ impl Planner<'_> {
     ) -> Option<Protection> {
         // A `removed` block overrides whatever the resource used to declare.
         let is_destroyed = match &row.extras.refactoring_block {
-            Some(removed) => self.removed_block_destroys(removed)?,
+            Some(removed) => removed_block_destroys(self.stack, removed)?,
             None => self.is_destruction_allowed(record, row.resource_id, removal)?,
         };
         if !is_destroyed {
@@ -98,29 +98,6 @@ impl Planner<'_> {
         })
     }
 
-    /// Finds the `removed` block that applies to an address. If several match, OpenTofu follows the
-    /// last one, while Terraform follows any that keeps the object.
-    pub(super) fn removed_block(&self, address: &Address) -> Option<BlockRef> {
-        let blocks = self.tree.refactorings_of("removed", address);
-        let (last, earlier) = blocks.split_last()?;
-        let keeping = earlier.iter().find(|block| {
-            self.tool() != Some(Tool::Tofu) && self.removed_block_destroys(block) != Some(true)
-        });
-        Some(BlockRef::clone(keeping.unwrap_or(last)))
-    }
-
-    /// Whether a `removed` block destroys its objects. If `destroy` is omitted, Terraform destroys
-    /// them and OpenTofu forgets them.
-    fn removed_block_destroys(&self, removed: &BlockRef) -> Option<bool> {
-        let body = removed.body();
-        let mut lifecycle = body.blocks("lifecycle");
-        match lifecycle.find_map(|it| it.body.attribute("destroy")) {
-            Some(destroy) => constant(destroy, &removed.file.path).as_bool(),
-            None if body.errors.is_empty() => Some(self.tool()? == Tool::Terraform),
-            None => None,
-        }
-    }
-
     /// Whether the apply is allowed to destroy the object, which OpenTofu's `destroy = false`
     /// forbids. Unless the object is being replaced, the setting that the last apply saved in the
     /// state also applies.
@@ -137,15 +114,32 @@ impl Planner<'_> {
         }
         if record.row.skip_destroy && removal != Action::Replace {
             // OpenTofu honors `skip_destroy` in the state, but Terraform ignores it.
-            return Some(self.tool()? == Tool::Terraform);
+            return Some(self.stack.tool()?.tool == Tool::Terraform);
         }
         Some(true)
     }
+}
 
-    /// Returns whether Terraform or OpenTofu applies the stack, or `None` if that depends only on
-    /// `PATH`.
-    fn tool(&self) -> Option<Tool> {
-        Some(self.stack.tool()?.tool)
+/// Finds the `removed` block that applies to an address. If several match, OpenTofu follows the
+/// last one, while Terraform follows any that keeps the object.
+pub(crate) fn find_removed_block(stack: &StackContext, address: &Address) -> Option<BlockRef> {
+    let blocks = stack.tree.as_ref()?.refactorings_of("removed", address);
+    let (last, earlier) = blocks.split_last()?;
+    let is_tofu = || stack.tool().is_some_and(|it| it.tool == Tool::Tofu);
+    let keeping = (earlier.iter())
+        .find(|block| !is_tofu() && removed_block_destroys(stack, block) != Some(true));
+    Some(BlockRef::clone(keeping.unwrap_or(last)))
+}
+
+/// Whether a `removed` block destroys its objects. If `destroy` is omitted, Terraform destroys
+/// them and OpenTofu forgets them.
+pub(crate) fn removed_block_destroys(stack: &StackContext, removed: &BlockRef) -> Option<bool> {
+    let body = removed.body();
+    let mut lifecycle = body.blocks("lifecycle");
+    match lifecycle.find_map(|it| it.body.attribute("destroy")) {
+        Some(destroy) => constant(destroy, &removed.file.path).as_bool(),
+        None if body.errors.is_empty() => Some(stack.tool()?.tool == Tool::Terraform),
+        None => None,
     }
 }
 

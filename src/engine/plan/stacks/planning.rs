@@ -30,7 +30,7 @@ pub(super) fn plan_in_context(stack: StackContext, registry: &IdentityRegistry) 
     if stack.tree.as_ref().is_some_and(|tree| tree.has_tofu_files) {
         // Which files are in the module tree depends on whether Terraform or OpenTofu is used.
         // Reading the tool records that dependency.
-        stack.tool();
+        stack.declared_tool();
     }
     let mut plan = with_planner(&stack, registry, |it| plan_configuration(it, registry))
         .unwrap_or_else(|| plan_without_configuration(&stack, registry));

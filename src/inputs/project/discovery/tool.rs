@@ -3,7 +3,8 @@
 //! available.
 //!
 //! Neither program is run. The answer comes from the settings, the nearest `.opentofu-version` or
-//! `.terraform-version` file, or the registry named in `.terraform.lock.hcl`, in that order.
+//! `.terraform-version` file, or the registry named in `.terraform.lock.hcl`, in that order. If
+//! there are none, the registry named in the state shows which of them wrote it.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -57,6 +58,14 @@ impl StackTool {
             .or_else(|| lock_file_tool(directory))?;
         let version = read_version(tool, root, directory);
         Some(Self { tool, version })
+    }
+
+    /// Infers the tool that wrote a state from the address of a provider in it.
+    pub fn for_provider(address: &str) -> Option<Self> {
+        Some(Self {
+            tool: find_registry_tool(address)?,
+            version: None,
+        })
     }
 
     /// Whether this version supports `removed` blocks with `destroy = false`. An unknown version is
@@ -136,12 +145,18 @@ pub fn version_file_tool(root: &Path, directory: &Path) -> Option<(Tool, &'stati
 /// addresses.
 pub fn lock_file_tool(directory: &Path) -> Option<Tool> {
     let lock = files::read_text(&directory.join(LOCK_FILE)).ok()?;
-    let has_registry = |registry: &str| {
-        let provider = format!("provider \"{registry}/");
-        lock.lines().any(|line| line.starts_with(&provider))
-    };
-    if has_registry("registry.opentofu.org") {
-        return Some(Tool::Tofu);
+    let providers = lock.lines().filter_map(|it| it.strip_prefix("provider \""));
+    let tools: Vec<_> = providers.filter_map(find_registry_tool).collect();
+    [Tool::Tofu, Tool::Terraform]
+        .into_iter()
+        .find(|it| tools.contains(it))
+}
+
+/// Returns the tool whose default registry a provider's address names.
+fn find_registry_tool(provider: &str) -> Option<Tool> {
+    match provider.split_once('/')?.0 {
+        "registry.opentofu.org" => Some(Tool::Tofu),
+        "registry.terraform.io" => Some(Tool::Terraform),
+        _ => None,
     }
-    has_registry("registry.terraform.io").then_some(Tool::Terraform)
 }

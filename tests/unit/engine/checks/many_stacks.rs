@@ -391,9 +391,9 @@ fn adding_a_terraform_version_file_invalidates_a_stack_that_already_detected_its
         aws_x.x untaggable
     "});
     let snapshot = fixture.snapshot();
-    // `tool()` looks for a version file to tell Terraform from OpenTofu, and finds none. It is
-    // called on a temporary copy of the stack, but the original must remember the answer too.
-    assert_eq!(snapshot.stacks.plan_at(0).temporary().tool(), None);
+    // This looks for a version file to tell Terraform from OpenTofu, and finds none. It is called
+    // on a temporary copy of the stack, but the original must remember the answer too.
+    assert_eq!(snapshot.stacks.plan_at(0).temporary().declared_tool(), None);
     // Adding the file changes that answer, so the stack must report that it is out of date.
     std::fs::write(fixture.path("a/.terraform-version"), "1.5.0").unwrap();
     assert!(!snapshot.stacks.plan_at(0).suits_current_toolchain());

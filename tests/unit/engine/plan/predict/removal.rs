@@ -14,12 +14,16 @@ use indoc::{formatdoc, indoc};
 
 const TOFU: &str = "#- .opentofu-version\n1.12.6\n";
 const TERRAFORM: &str = "#- .terraform-version\n1.11.4\n";
+const MIRROR: &str = "mirror.example/hashicorp/aws";
 const QUEUE: &str = "aws_sqs_queue.q arn=arn:aws:sqs:eu-west-1:111122223333:q";
 
 /// Returns the predicted action for the first resource in `state` as `[under OpenTofu, under
 /// Terraform, if the tool is unknown]`. The configuration can call `./m`, a module with one queue.
 fn actions_by_tool(configuration: &str, state: &str) -> [Action; 3] {
-    [TOFU, TERRAFORM, ""].map(|tool| {
+    // The state would reveal the tool if its provider came from a public registry.
+    let mirrored = state.lines().map(|it| format!("{it} provider={MIRROR}\n"));
+    let mirrored = String::from_iter(mirrored);
+    [(TOFU, state), (TERRAFORM, state), ("", &mirrored)].map(|(tool, state)| {
         let stack = formatdoc! {"
             #- main.tf
             {configuration}
@@ -288,6 +292,20 @@ fn deposed_objects_are_destroyed_even_with_prevent_destroy() {
             [expected; 3],
             "{configuration}"
         );
+    }
+}
+
+#[test]
+fn registry_in_the_state_shows_the_tool_if_no_file_does() {
+    for (registry, expected) in [("opentofu.org", Forget), ("terraform.io", Destroy)] {
+        let fixture = Fixture::new(&formatdoc! {"
+            #- main.tf
+            {}
+            #- terraform.tfstate
+            {QUEUE} provider=registry.{registry}/hashicorp/aws
+        ", removed("")});
+        let action = fixture.snapshot().stacks.plan_at(0).rows[0].change.action;
+        assert_eq!(action, expected);
     }
 }
 

@@ -290,15 +290,9 @@ fn duplicate_that_the_next_apply_safely_resolves_is_only_a_note() {
 #[test]
 fn duplicate_is_not_reported_as_resolved_if_its_removal_is_uncertain_or_would_fail() {
     for (main, severity, note) in [
-        // Without `destroy`, the effect depends on whether Terraform or OpenTofu runs, and nothing
-        // in the workspace says which.
+        // Whether the instance stays depends on a variable without a value.
         (
-            indoc! {"
-                removed {
-                  from = aws_s3_bucket.b
-                }
-            "}
-            .into(),
+            bucket("count = var.v") + "variable 'v' {}\n",
             "error",
             "they overwrite",
         ),
@@ -337,14 +331,6 @@ fn shared_bucket_is_not_reported_as_destroyed_if_the_edit_may_never_take_effect(
           default = 0
         }
     "};
-    let block = bucket("bucket = 'shop'");
-    let counted = formatdoc! {"
-        module 'm' {{
-          source = '../m'
-          count = 1
-        }}
-        #- m/main.tf
-        {block}"};
     for (main, instance) in [
         // A pipeline may override the variable's default.
         (
@@ -369,8 +355,6 @@ fn shared_bucket_is_not_reported_as_destroyed_if_the_edit_may_never_take_effect(
             .into(),
             BUCKET.into(),
         ),
-        // Adding `count` to a module call moves its resources in OpenTofu, but not in Terraform.
-        (counted, format!("module.m.{BUCKET}")),
     ] {
         let expected = "error: This bucket is also managed by stack `owner`";
         assert_eq!(finding_titles(&main, &instance), expected, "{main}");

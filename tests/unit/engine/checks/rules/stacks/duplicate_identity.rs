@@ -364,7 +364,8 @@ fn removed_block_resolves_the_duplicate_only_with_destroy_false() {
             }"},
         indoc! {"
             removed {
-            ^^^^^^^ duplicate-identity: they overwrite
+            ^^^^^^^ duplicate-identity: destroys a bucket
+            ^^^^^^^ data-loss
               from = aws_s3_bucket.x
             }"},
     ] {

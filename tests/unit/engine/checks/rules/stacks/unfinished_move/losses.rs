@@ -164,16 +164,15 @@ fn move_is_a_warning_if_another_resource_blocks_deleting_the_old_object() {
     assert!(assert_findings(&text, &LOSS).contains("can't be deleted while"));
 }
 
-/// Without a `destroy` argument, whether the object is kept depends on whether the stack is applied
-/// with Terraform or OpenTofu.
+/// The state shows that the stack is applied with Terraform, for which `destroy` defaults to true.
 #[test]
-fn removed_block_without_a_destroy_argument_is_reported_as_a_possible_loss() {
+fn removed_block_without_a_destroy_argument_is_reported_as_a_loss() {
     let removed = indoc! {"
         removed {
           from = aws_kms_key.main
         }"};
     let text = stack("a", &[removed], &[KEY_ROW]) + &stack("b", &[KEY], &[]);
-    assert!(assert_findings(&text, &LOSS).contains("whether the object is kept"));
+    assert_findings(&text, &LOSS);
     assert!(finish(&text).contains("destroy = false"));
 }
 
