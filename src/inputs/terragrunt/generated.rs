@@ -91,6 +91,11 @@ impl GeneratedFile {
         }
     }
 
+    /// Whether some of the text is unknown. A syntax error may then just stand for that text.
+    pub fn has_holes(&self) -> bool {
+        (self.pieces.iter()).any(|(_, piece)| piece.known_text().is_none())
+    }
+
     /// Returns the names of the outputs that any conditional branch of the text declares. Returns
     /// `None` if an unknown value or syntax error may hide an output, or if there are too many
     /// branches.

@@ -230,8 +230,13 @@ impl StackCoverage {
                 paths.push(&module.directory);
             }
             for path in paths {
-                let gap = self.gap(GapReason::UnreadableFile);
-                gap.add_cause(&relative(&stack.root, path));
+                let mut generated = stack.unit.iter().flat_map(|it| &it.generated);
+                if generated.any(|it| it.file.path == *path && it.has_holes()) {
+                    self.gap(GapReason::UnknownValue);
+                } else {
+                    let gap = self.gap(GapReason::UnreadableFile);
+                    gap.add_cause(&relative(&stack.root, path));
+                }
             }
         }
     }

@@ -129,6 +129,9 @@ fn fill(expression: &Expression, hole: Span, is_directive: bool) -> Option<(Span
         return None;
     }
     let is_hole = |part: &Expression| part.span == hole && !is_directive;
+    let is_broken_by_hole = |part: &Expression| {
+        matches!(part.kind, ExpressionKind::Unreadable) && part.span.contains(hole) && !is_directive
+    };
     match &expression.kind {
         ExpressionKind::Variable(_) if is_hole(expression) => Some((hole, UNKNOWN_REFERENCE)),
         // The hole may expand to any number of elements, so the whole list is unknown.
@@ -145,6 +148,10 @@ fn fill(expression: &Expression, hole: Span, is_directive: bool) -> Option<(Span
                 )
             });
             (!follows_dollar).then_some((hole, UNKNOWN_INTERPOLATION))
+        }
+        // The placeholder doesn't parse as an entry, so the hole may expand to any number of them.
+        ExpressionKind::Object(_) if expression.children().into_iter().any(is_broken_by_hole) => {
+            Some((expression.span, UNKNOWN_REFERENCE))
         }
         _ => expression
             .children()
