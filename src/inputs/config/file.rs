@@ -152,8 +152,8 @@ impl ConfigFile {
     pub fn main_syntax_errors(&self) -> impl Iterator<Item = (SyntaxError, Span)> {
         let block_id = |error: &SyntaxError| self.block_at(error.span().start).map(|it| it.id);
         let mut errors = self.syntax_errors();
-        if !errors.is_empty() && self.source().text().contains('\0') {
-            // Report just one error for a binary file, such as an encrypted or compressed one.
+        if !errors.is_empty() && self.source().text().contains('\0') || self.is_template() {
+            // Report just one error for a template, or for a binary file such as an encrypted one.
             errors = errors.get(..1).unwrap_or_default();
         }
         let by_block =
@@ -161,6 +161,17 @@ impl ConfigFile {
         by_block.map(|errors| {
             let error = root_error(errors);
             (error, self.source().first_line(error.span()))
+        })
+    }
+
+    /// Whether the file is invalid because a template engine such as Jinja has yet to render it.
+    pub fn is_template(&self) -> bool {
+        let source = self.source();
+        self.syntax_errors().iter().any(|error| {
+            let line = &source.text()[source.line_start(error.span().start) as usize..];
+            ["{%", "{{"]
+                .iter()
+                .any(|it| line.trim_start().starts_with(it))
         })
     }
 
@@ -218,7 +229,7 @@ impl ConfigFile {
 
     /// Whether all of the file's blocks are known. Unlike [`Self::is_complete`], this tolerates an
     /// unclosed quote or bracket in a body, provided that it doesn't hide another block.
-    pub(super) fn has_all_blocks(&self) -> bool {
+    pub fn has_all_blocks(&self) -> bool {
         let find = || self.syntax().is_some_and(has_all_blocks);
         self.is_complete() || *self.has_all_blocks.get_or_init(find)
     }

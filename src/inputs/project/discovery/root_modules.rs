@@ -32,7 +32,7 @@ pub struct RootEvidence {
     has_backend: bool,
     /// Whether the backend block is empty, as in `backend "s3" {}`. Older Terragrunt versions
     /// required this, so reusable modules often still have one.
-    has_empty_backend: bool,
+    pub(super) has_empty_backend: bool,
     has_provider: bool,
     configures_provider: bool,
     /// Whether the module contains a `resource`, `data` or `module` block, or a refactoring block
@@ -127,9 +127,10 @@ impl<'a> RootModules<'a> {
         let evidence = RootEvidence::new(module);
         // A lock file alone proves nothing, because people also run `init` in reusable modules.
         let is_locked = listing.locked_directories.contains(&*module.directory);
-        let is_leftover =
-            evidence.has_empty_backend && self.is_called(module) && !self.has_stack_files(module);
-        if evidence.has_backend && !is_leftover || evidence.has_provider && is_locked {
+        let is_leftover = evidence.has_empty_backend
+            && (self.is_called(module) || self.is_meant_for_units(module))
+            && !self.has_stack_files(module);
+        if !is_leftover && (evidence.has_backend || evidence.has_provider && is_locked) {
             return true;
         }
         let name = relative(root, &module.directory);
@@ -157,9 +158,24 @@ impl<'a> RootModules<'a> {
             || evidence.has_missing_files
             || is_locked && !(uses_backends && is_in_library(&path))
             || has_glob;
+        // Deleting a stack's last resource must not look like deleting the stack.
+        let has_code = evidence.has_resources || evidence.configures_provider && !uses_backends;
         blocks.has_scopes_for(&name)
             || !find_workspaces_in_labels(self.workspace, &module.directory).is_empty()
-            || may_be_applied && evidence.has_resources && !self.is_called(module)
+            || may_be_applied && has_code && !self.is_called(module) && !is_leftover
+    }
+
+    /// Whether a module is probably there for Terragrunt units to use, because it is in a `modules`
+    /// directory or beside one that they do use.
+    fn is_meant_for_units(&self, module: &Module) -> bool {
+        let top = self.workspace.top_directory_of(&module.directory);
+        let is_library = is_in_library(&relative(top, &module.directory));
+        let units = self.workspace.all_units();
+        let mut units = units.filter(|it| self.workspace.top_directory_of(&it.directory) == top);
+        units.any(|unit| {
+            let source = &unit.module.directory;
+            is_library || *source != unit.directory && source.parent() == module.directory.parent()
+        })
     }
 
     /// Whether the module's directory looks like it's applied directly: `init` has configured a

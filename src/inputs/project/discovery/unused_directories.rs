@@ -80,7 +80,8 @@ impl UnusedDirectory {
 
     pub fn role(&self) -> LikelyRole {
         let mut variables = self.module.variables.iter();
-        if self.module.backend().is_some() {
+        let evidence = RootEvidence::new(&self.module);
+        if self.module.backend().is_some() && !(evidence.has_empty_backend && self.is_shared) {
             // A directory with a backend normally only ends up here if Git ignores it and it may be
             // a copy.
             LikelyRole::Unclear

@@ -22,7 +22,7 @@
 //! }
 //! ```
 
-use gantrycd_inputs::project::LikelyRole;
+use gantrycd_inputs::project::{LikelyRole, WORKSPACE_FILE};
 use std::cell::LazyCell;
 use std::path::Path;
 use std::sync::Arc;
@@ -62,6 +62,11 @@ fn check(snapshot: &Snapshot, path: &Arc<Path>) -> Vec<Finding> {
             } else {
                 "values that depend on this code are unknown"
             });
+        if file.is_some_and(|it| it.is_template()) {
+            finding = finding.with_help(format!(
+                "if this is a template, add its directory to `exclude` in {WORKSPACE_FILE}"
+            ));
+        }
         if error.limit().is_some() || matches!(error, SyntaxError::InvalidYaml(_)) {
             // The file may be fine: Terraform allows deeper nesting than our parser, and GitHub
             // accepts some invalid YAML.
