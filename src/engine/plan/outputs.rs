@@ -25,6 +25,7 @@ mod passed_values;
 mod read_targets;
 mod refusals;
 mod remote_states;
+mod repointed;
 mod similarity;
 mod simulation;
 mod trace;

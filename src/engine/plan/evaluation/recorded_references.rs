@@ -125,7 +125,7 @@ impl<'a> Evaluation<'a> {
 
     /// Finds the resource whose ID a value contains. Returns `None` unless the value is a string
     /// containing exactly one resource's ID.
-    pub(super) fn find_id_reference(&self, value: &Value) -> Option<IdReference> {
+    pub(crate) fn find_id_reference(&self, value: &Value) -> Option<IdReference> {
         let [before, name, after] = value.split_opaque()?;
         let read_ids = self.recorded_references.as_ref()?.read_ids.borrow();
         let find = |name: &str| read_ids.get(name.parse::<usize>().ok()?);

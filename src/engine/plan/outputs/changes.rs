@@ -10,6 +10,7 @@
 //! Comparing that shape with the planned value shows that `db` still exists but has different keys,
 //! so a consumer of `outputs.db.host` will fail.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use arcstr::ArcStr;
@@ -24,6 +25,7 @@ use crate::model::{Action, ExceededLimits, Stack, StackContext, StackOutputs};
 use crate::predict::search_stack;
 
 use super::lasting_rows::LastingRows;
+use super::repointed::RepointedOutputs;
 
 /// The effect of a stack's next apply on the outputs in its state.
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]
@@ -183,7 +185,7 @@ impl OutputPrediction {
                 // the configuration.
                 let Self { changes, planned } = predicted.found;
                 for (name, value) in planned {
-                    let is_known = value.is_wholly_known() && changes.known_values.contains(&name);
+                    let is_known = changes.known_values.contains(&name);
                     if plan.changed_outputs.contains_key(name.as_str())
                         && (is_known || is_document(&value))
                     {
@@ -307,6 +309,16 @@ impl OutputPrediction {
             |name| evaluate(&certain, name),
             |name| has_defaults.then(|| evaluate(&likely, name))?,
         );
+        let repointed = LazyCell::new(|| RepointedOutputs::new(evaluations, state, rows));
+        for (name, value) in &mut prediction.planned {
+            if !value.is_wholly_known()
+                && (state.output_shapes.get(name)).is_some_and(|it| count_references(it) > 0)
+                && let Some(new_ids) = repointed.find_new_ids(name)
+            {
+                *value = value.completed_by(&new_ids);
+                prediction.changes.known_values.insert(name.clone());
+            }
+        }
         if has_defaults {
             for name in outputs.actions.keys() {
                 let mut digest = DigestBuilder::default();

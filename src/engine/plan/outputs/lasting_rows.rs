@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use gantrycd_identity::Address;
+use gantrycd_identity::{Address, StateRow};
 use gantrycd_inputs::project::RowId;
 use serde::{Deserialize, Serialize};
 
@@ -45,14 +45,24 @@ impl LastingRows {
         found
     }
 
-    pub(super) fn to_objects<'a>(&self, stack: &'a StackContext) -> LastingObjects<'a> {
-        let objects = self.rows.iter().map(|id| {
+    pub(super) fn contains(&self, row: RowId) -> bool {
+        self.rows.binary_search(&row).is_ok()
+    }
+
+    /// Lists the rows, each with its address after any `moved` blocks.
+    pub(super) fn list<'s, 'a: 's>(
+        &'s self,
+        stack: &'a StackContext,
+    ) -> impl Iterator<Item = (RowId, &'s Address, &'a StateRow)> {
+        self.rows.iter().map(|id| {
             let row = &stack.records.unpack_all()[id.index()].row;
-            (
-                self.new_addresses.get(id).unwrap_or(&row.address).clone(),
-                &row.attributes,
-            )
-        });
+            (*id, self.new_addresses.get(id).unwrap_or(&row.address), row)
+        })
+    }
+
+    pub(super) fn to_objects<'a>(&self, stack: &'a StackContext) -> LastingObjects<'a> {
+        let objects =
+            (self.list(stack)).map(|(_, address, row)| (address.clone(), &row.attributes));
         Rc::new(objects.collect())
     }
 }
