@@ -146,9 +146,10 @@ impl StackPairs<'_> {
                 let is_its_module = old
                     .module()
                     .is_some_and(|it| old.unit.is_some() && it.directory == new.directory);
-                // The directory `envs/dev` may replace the workspace `svc@dev`.
+                // The directory `envs/dev/svc` may replace the workspace `svc@dev`.
                 let is_split = old.origin.suffix().is_some_and(|suffix| {
-                    new.origin.suffix().is_none() && new.directory.ends_with(suffix)
+                    let mut segments = new.base_name().split('/');
+                    new.origin.suffix().is_none() && segments.any(|it| it == suffix)
                 });
                 if percent >= 50
                     && !is_its_module

@@ -116,3 +116,23 @@ fn duplicate_in_stacks_sharing_a_backend_key_is_found_once_terraform_workspaces_
     let report = repository.run("check --since=HEAD --format=concise");
     assert_contains_but_not(&report.out, "duplicate-identity", "shared-state");
 }
+
+#[test]
+fn workspaces_that_become_directories_abandon_their_states_wherever_the_name_is_in_the_path() {
+    for directory in ["envs/ENV/a", "ENV/a", "a/ENV"] {
+        let repository = with_workspaces("data", WORKSPACE_LIST);
+        for (workspace, name) in [("dev", "dev-trial"), ("prod", "prod-sales")] {
+            let arn = TOPIC_ARN.replace("sales", name);
+            let topic = json!({ "arn": arn, "name": name });
+            repository.import_state(&format!("a@{workspace}"), &[("aws_sns_topic.t", topic)]);
+        }
+        repository.delete_directory("a");
+        repository.write("gantrycd.hcl", "");
+        for (workspace, name) in [("dev", "dev-trial"), ("prod", "prod-sales")] {
+            let topic = format!(r#"resource "aws_sns_topic" "t" {{ name = "{name}" }}"#);
+            repository.add_stack(&directory.replace("ENV", workspace), &topic);
+        }
+        let findings = repository.findings("--since=HEAD --only=abandoned-state");
+        assert_eq!(findings.len(), 2, "{directory}: {findings:?}");
+    }
+}
