@@ -19,6 +19,7 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{count_noun, join_briefly};
 use gantrycd_checks::{self as checks, Baseline, Finding, Severity};
 use gantrycd_inputs::github::paths::find_repository_root;
+use gantrycd_inputs::settings::Settings;
 
 use super::index::lookup::{IndexLookup, is_checked};
 use super::index::requirements::{require_known_stack, require_published_serials};
@@ -166,6 +167,8 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         .as_deref()
         .map(Baseline::read)
         .transpose()?;
+    let codes = checks::ALL.iter().map(|it| it.code);
+    let unreported: Vec<_> = codes.filter(|it| !arguments.reports(it)).collect();
     let selection = Cell::new(SelectionResult::default());
     let select = |read: &LoadedWorkspace, findings| {
         let snapshot = read.checked_snapshot();
@@ -175,7 +178,8 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
         findings
     };
     let find = |read: &LoadedWorkspace| {
-        let mut findings = read.find_all();
+        let mut findings =
+            checks::run_for_filter(&read.snapshot, &Settings::default(), &unreported);
         (findings.iter_mut()).for_each(|it| arguments.require_order(&read.snapshot, it));
         select(read, findings)
     };
@@ -213,7 +217,9 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     let findings = match change {
         Some(change) => {
             let current = read.snapshot.clone();
-            let new = change.review(&mut read, |it| arguments.require_order(&current, it))?;
+            let new = change.review(&mut read, &unreported, |it| {
+                arguments.require_order(&current, it)
+            })?;
             select(&read, new)
         }
         None => findings.unwrap_or_else(|| find(&read)),
@@ -286,7 +292,7 @@ fn write_baseline(arguments: &CheckArgs, file: &Path) -> Result<ExitCode, String
     }
     require_readable_state_cache(&read.snapshot).map_err(|error| error.to_string())?;
     arguments.check_requirements(&read)?;
-    let findings = read.find_all();
+    let findings = checks::run(&read.snapshot, &Settings::default());
     Baseline::new(&read.snapshot, &findings).write(file)?;
     if !arguments.quiet {
         let problems = count_noun(ProblemCounts::new(&findings).total(), "problem");
@@ -311,6 +317,12 @@ impl CheckArgs {
         }
     }
 
+    /// Whether `--only` and `--exclude` let the findings with this code through.
+    fn reports(&self, code: &str) -> bool {
+        let is_in = |codes: &[String]| codes.iter().any(|it| it == code);
+        (self.only.is_empty() || is_in(&self.only)) && !is_in(&self.exclude)
+    }
+
     /// Filters `findings` by baseline, `--only`, `--exclude` and `paths`, and returns the ones to
     /// report.
     fn select_findings(
@@ -322,11 +334,7 @@ impl CheckArgs {
     ) -> (Vec<Finding>, SelectionResult) {
         let may_hide_consumers =
             baseline.is_some_and(|it| it.remove_known(snapshot, &mut findings));
-        findings.retain(|finding| {
-            let matches = |code: &String| code == finding.code;
-            (self.only.is_empty() || self.only.iter().any(matches))
-                && !self.exclude.iter().any(matches)
-        });
+        findings.retain(|finding| self.reports(finding.code));
         let selection = PathSelection::new(snapshot, paths, &findings);
         let outside: Vec<_> = findings
             .extract_if(.., |it| !selection.contains(it))

@@ -9,10 +9,8 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use gantrycd_analysis::{Analyzer, Snapshot};
-use gantrycd_checks::{self as checks, Finding};
 use gantrycd_identity::IdentityRegistry;
 use gantrycd_inputs::project::{GivenPlan, Workspace};
-use gantrycd_inputs::settings::Settings;
 
 use super::index::lookup::IndexSummary;
 use super::index::requirements::OutdatedState;
@@ -68,11 +66,6 @@ impl LoadedWorkspace {
     /// Reads the workspace from disk again, without printing any warnings.
     pub(super) fn reload(&self) -> Self {
         Self::new(open_workspace(&self.snapshot.root, &[]))
-    }
-
-    /// Runs the checks on the whole workspace.
-    pub(super) fn find_all(&self) -> Vec<Finding> {
-        checks::run(&self.snapshot, &Settings::default())
     }
 
     /// Returns the snapshot that the reported findings refer to, which is the review's own snapshot

@@ -103,7 +103,6 @@ impl RevisionLookup {
             bases: BaseRevisions::for_all(BaseRevision {
                 name: self.name.clone(),
                 arrived_at: git.find_arrival(&workspace.root, &self.name),
-                extends_old_states: false,
                 outdated_submodules: git.outdated_submodules.clone(),
             }),
             name: self.name,
@@ -216,14 +215,15 @@ impl ChangeSince {
 
     /// Returns the findings that the change introduces, and stores their snapshot and a summary in
     /// `loaded.review`. `prepare` may adjust a finding's severity before it is compared with the
-    /// base.
+    /// base, and `unreported` holds the codes that the caller is going to filter out.
     pub(super) fn review(
         self,
         loaded: &mut LoadedWorkspace,
+        unreported: &[&'static str],
         prepare: impl Fn(&mut Finding),
     ) -> Result<Vec<Finding>, String> {
         let editor = &Settings::default();
-        let mut all = CheckRunner::new(&loaded.snapshot, editor);
+        let mut all = CheckRunner::for_filter(&loaded.snapshot, editor, unreported);
         let checkout = &all.by_file().clone();
         if let Some(branch) = self.find_branch(&loaded.snapshot) {
             all.update_for_merge(

@@ -52,6 +52,7 @@ mod id_form;
 mod import;
 mod line_table;
 pub mod mention;
+pub mod module_words;
 pub mod naming;
 pub mod overlap;
 pub mod placeholder;
@@ -64,6 +65,7 @@ pub mod search;
 mod sensitive_attributes;
 pub mod shown_id;
 pub mod shown_key;
+pub mod spelled_names;
 mod tables;
 pub mod template;
 

@@ -316,16 +316,26 @@ impl ResourceType {
     /// Returns the top-level arguments that determine the ID, plus the one that decides whether an
     /// existing object is adopted.
     pub fn used_arguments(&self) -> impl Iterator<Item = &'static str> {
+        let arguments = self.list_id_paths().map(|path| split_path(path).0);
+        arguments.chain(self.adopts_with)
+    }
+
+    /// Returns the paths of the names in the ID that can't change without replacing the object.
+    pub fn replacing_names(&self) -> impl Iterator<Item = &'static str> {
+        self.list_id_paths().filter(|path| {
+            let (argument, _) = split_path(path);
+            !self.renames.contains(&argument) && !self.uncompared.contains(&argument)
+        })
+    }
+
+    fn list_id_paths(&self) -> impl Iterator<Item = &'static str> {
         let in_identity = self.terraform_identity.iter().flat_map(|keys| &keys.names);
         let templates = self
             .id
             .iter()
             .flat_map(IdForm::templates)
             .chain(in_identity);
-        let paths = templates.flat_map(|template| template.attributes());
-        paths
-            .map(|(path, _)| split_path(path).0)
-            .chain(self.adopts_with)
+        templates.flat_map(|template| template.attributes().map(|(path, _)| path))
     }
 
     pub(super) fn has_names_in_id(&self) -> bool {
@@ -663,6 +673,12 @@ impl ResourceType {
         let usual = self.on_conflict?;
         let adopts = self.adopts(&|input| read_input(input, arguments, &|_| None))?;
         Some(if adopts { OnConflict::Adopts } else { usual })
+    }
+
+    /// Whether the provider deletes every object of this type when its resource is destroyed,
+    /// unless an argument says otherwise.
+    pub fn is_always_deleted(&self) -> bool {
+        matches!(self.deletion, Deletion::Deletes)
     }
 
     /// Whether the object still exists after Terraform destroys its resource, or `None` if that is

@@ -7,8 +7,9 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::{Duration, SystemTime};
 
-use gantrycd_analysis::{Analyzer, BaseRevisions, Branch};
+use gantrycd_analysis::{Analyzer, BaseRevision, BaseRevisions, Branch};
 use gantrycd_base::files::FileVersion;
 use gantrycd_checks::{CheckRunner, EditorProblems, EditorReview, Finding, Review, Reviewer};
 use gantrycd_inputs::project::Workspace;
@@ -72,7 +73,12 @@ pub fn run(
 ) -> (EditorProblems, Review) {
     let (snapshot, _) = analyzer.update(&mut workspace);
     let settings = &Settings::default();
-    let bases = &BaseRevisions::named("origin/main");
+    let bases = &BaseRevisions::for_all(BaseRevision {
+        name: "origin/main".to_owned(),
+        // Only a state that was cached at the start of the epoch predates the base.
+        arrived_at: Some(SystemTime::UNIX_EPOCH + Duration::from_hours(24)),
+        ..BaseRevision::default()
+    });
     let mut runner = CheckRunner::new(&snapshot, settings);
     let problems = EditorProblems::new(&snapshot, runner.by_file().clone());
     // If the base branch has moved on, review the result of merging with it.

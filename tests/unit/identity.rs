@@ -22,6 +22,7 @@ mod replacement;
 mod resource_type;
 mod rule;
 mod search;
+mod spelled_names;
 mod tables;
 
 use gantrycd_identity::{IdentityRegistry, NoIdentity, TagScheme};

@@ -4,7 +4,8 @@
 //! isn't mistaken for an all-clear. At most two lines follow: one for the caveats that apply to the
 //! whole report, and one for the next step. `status` has the rest.
 
-use gantrycd_base::text::{count_noun, escape_control_characters};
+use gantrycd_base::text::{count_noun, escape_control_characters, quote_briefly};
+use gantrycd_inputs::project::LikelyRole;
 use gantrycd_views::setup::is_lone_directory;
 
 use super::problem_counts::ProblemCounts;
@@ -17,6 +18,7 @@ pub(super) fn render(report: &CheckReport, problems: ProblemCounts) -> String {
     let caveats = [
         describe_assumption(report),
         describe_missed_comparison(report).map(str::to_owned),
+        describe_skipped_directories(report),
         describe_outside_paths(report),
     ];
     lines.extend(
@@ -39,12 +41,7 @@ pub(super) fn render(report: &CheckReport, problems: ProblemCounts) -> String {
 /// Lists what wasn't checked under a heading. With `--details`, each line stands on its own.
 pub(super) fn list_unchecked(report: &CheckReport) -> Vec<String> {
     let mut lines: Vec<_> = report.list_unchecked().map(str::to_owned).collect();
-    // An edit may also appear above, for instance because it loses its own stack's data.
-    let heading = if report.unchecked.summary.is_empty() {
-        "Not checked:"
-    } else {
-        "Not checked for effects on other stacks:"
-    };
+    let heading = "Not checked:";
     match &mut lines[..] {
         _ if report.has_details => {}
         [] => {}
@@ -85,6 +82,29 @@ fn describe_missed_comparison(report: &CheckReport) -> Option<&'static str> {
         && coverage.total > 0
         && !has_conflicts)
         .then_some("No resource could be compared, so duplicates between stacks may go unnoticed.")
+}
+
+/// Names the directories that declare resources but weren't checked. Those that look like modules or
+/// examples only matter if there is nothing else.
+fn describe_skipped_directories(report: &CheckReport) -> Option<String> {
+    let snapshot = report.snapshot;
+    let mut names = [LikelyRole::Stack, LikelyRole::Unclear]
+        .map(|role| snapshot.list_unused(role))
+        .concat();
+    if names.is_empty() && report.summary.stacks == 0 {
+        names = snapshot.list_unused(LikelyRole::Module);
+    }
+    let is = if names.len() == 1 {
+        "it is a stack"
+    } else {
+        "they are stacks"
+    };
+    (!names.is_empty() && report.summary.since.is_none() && !is_lone_directory(snapshot)).then(
+        || {
+            let names = quote_briefly(names.len(), &names);
+            format!("Skipped {names}, because nothing shows that {is}.")
+        },
+    )
 }
 
 /// Builds the line with the counts. With `--since`, it describes the change instead of the

@@ -158,7 +158,8 @@ fn sum_workspace<'a>(
     }
     sum.add_unread_parts(snapshot);
     let revision = review.revision.iter();
-    for deleted in revision.flat_map(|it| it.list_deleted_without_ids()) {
+    let deleted = revision.flat_map(|it| it.deleted.values().filter(|old| it.hides_consumers(old)));
+    for deleted in deleted.map(|it| it.id) {
         sum.gap(GapReason::DeletedStack, None)
             .add_cause(&deleted.label());
     }

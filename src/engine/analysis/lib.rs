@@ -37,7 +37,7 @@ pub use harm::abandoned_states::{
 pub use harm::address_arguments::locate_new_address;
 pub use harm::changed_values::{OutputRef, ValueEffect, ValueHarm, ValueSource};
 pub use harm::conflicts::find_conflicts;
-pub use harm::data_losses::{find_data_losses, list_named_moves};
+pub use harm::data_losses::find_data_losses;
 pub use harm::order::find_order_conflicts;
 pub use harm::origins::{
     adds_resource, has_newly_unread_code, has_stale_state, is_added_by_change, is_import_added,
@@ -60,7 +60,9 @@ pub use harm::uses::{
 pub use merge::Branch;
 pub use model::{AbandonedState, DeploymentDifference, TruncatedSearches};
 pub use revision::affected::{FormerAddress, ObjectChange};
+pub use revision::code_losses::{code_losses, find_missing_move, has_current_state};
 pub use revision::former_objects::{FormerObject, former_objects};
+pub use revision::possible_sources::{SourceLosses, find_source_losses};
 pub use revision::retirements::list_retirements;
 pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::unchecked_edits::{EditEffect, EditObstacle, UncheckedEdit};

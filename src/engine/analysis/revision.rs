@@ -25,6 +25,7 @@ pub(crate) mod affected;
 mod applied_edits;
 mod assumptions;
 mod changed_files;
+pub(crate) mod code_losses;
 mod collisions;
 mod defaults;
 pub(crate) mod deployments;
@@ -34,6 +35,7 @@ mod former_outputs;
 pub(crate) mod missing_modules;
 mod pasted_blocks;
 mod possible_consumers;
+pub(crate) mod possible_sources;
 mod relocated_stacks;
 pub(crate) mod retirements;
 mod searches;
@@ -49,7 +51,7 @@ use gantrycd_base::files::Overlay;
 use gantrycd_base::versions::Versions;
 use gantrycd_claims::{RowRef, SharedKey, list_losses, loss_key};
 use gantrycd_inputs::project::{
-    Assumptions, StackId, StackInput, StateAddress, Workspace, locating_arguments,
+    AssumedState, Assumptions, StackId, StackInput, StateAddress, Workspace, locating_arguments,
 };
 use gantrycd_plan::assumed::ChangeEffect;
 use gantrycd_plan::{Action, LazyStack};
@@ -85,7 +87,7 @@ pub struct OlderSnapshot {
     current: Snapshot,
     /// See [`confirm_older_defaults`].
     confirmed: BTreeMap<StackId, Assumptions>,
-    /// What the assumed scopes have changed in both snapshots.
+    /// What the assumed scopes or states have changed in both snapshots.
     rescoped: SnapshotDiff,
     /// The inputs of `snapshot`, kept so that its stacks can be planned again with assumed scopes.
     workspace: Workspace,
@@ -283,6 +285,7 @@ impl Revision {
             edited_files,
             overlay: overlay.clone(),
             unresolved_backends,
+            older_unused: older.unused_directories.clone(),
             added: find_added_fingerprints(older, current, &diff.stacks, &successors),
             pasted: find_pasted_blocks(
                 older,
@@ -324,6 +327,34 @@ impl OlderSnapshot {
         let mut diff = self.diff.clone();
         diff.add_replanned(&self.rescoped);
         diff
+    }
+
+    /// Gives the base revision the same assumed states as the `reviewed` snapshot. A conflict that
+    /// only those states reveal then shows up in both.
+    pub fn with_assumed_states(&self, reviewed: &Snapshot) -> Self {
+        let mut assumptions = self.confirmed.clone();
+        for stack in reviewed.stacks.iter_lazy() {
+            if let Some(state) = &stack.assumed
+                && let Some(Versions { old, .. }) = self.find_versions(stack.id)
+            {
+                let assumed = Assumptions {
+                    state: Some(AssumedState::clone(state)),
+                    used_defaults: stack.input_variables.used_defaults.clone(),
+                };
+                assumptions.insert(old.id, assumed);
+            }
+        }
+        let mut assumed = self.clone();
+        assumed.workspace.set_assumptions(assumptions);
+        let (mut snapshot, mut diff) = assumed.analyzer.update(&mut assumed.workspace);
+        review_reads(
+            &mut snapshot,
+            self.snapshot.outputs.reviewed.clone(),
+            &mut diff,
+        );
+        assumed.rescoped.add_replanned(&diff);
+        assumed.snapshot = snapshot;
+        assumed
     }
 
     fn find_effect(&self, stacks: Versions<&LazyStack>) -> ChangeEffect {

@@ -49,8 +49,8 @@ use gantrycd_inputs::config::{BlockHeader, BlockRef, ConfigFile, Generator};
 use gantrycd_inputs::github::repository::GithubRepositories;
 use gantrycd_inputs::packages::PackageStore;
 use gantrycd_inputs::project::{
-    InputSources, MissingContent, ModuleNode, NodeId, ResourceId, StackId, StateAddress,
-    UnreadPath, UnusedDirectory, is_editable, relative,
+    InputSources, MissingContent, ModuleNode, NodeId, ResourceId, StackId, StackInput,
+    StateAddress, UnreadPath, UnusedDirectory, is_editable, relative,
 };
 use gantrycd_inputs::settings::{Settings, WorkspaceFile};
 use gantrycd_inputs::terragrunt::DeclaredDependency;
@@ -663,7 +663,12 @@ impl Snapshot {
     }
 
     /// Maps a location in the module of `node` to the nearest text that the user can edit.
-    fn shown_location(&self, stack: &Stack, node: NodeId, location: Location) -> Option<Location> {
+    pub fn shown_location(
+        &self,
+        stack: &StackInput,
+        node: NodeId,
+        location: Location,
+    ) -> Option<Location> {
         match stack.tree.as_ref()?.editable_location(node, location) {
             Some(location) => Some(self.written_location(location)),
             None => Some(stack.unit.as_ref()?.location.clone()),

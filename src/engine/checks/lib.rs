@@ -64,7 +64,7 @@ pub use rules::{
 };
 pub use run::{
     CheckRunner, FindingsByFile, FixLister, has_settings_errors, list_fixes, read_editor_settings,
-    run,
+    run, run_for_filter,
 };
 
 /// Internal items exposed only for `tests/unit`.

@@ -24,7 +24,7 @@ mod proofs;
 mod unversioned_files;
 
 use crate::remedies::confirm_advice;
-use assumptions::downgrade_if_consumers_unreadable;
+use assumptions::{downgrade_if_consumers_unreadable, is_mutual_by_assumption};
 use std::collections::BTreeSet;
 use std::iter::zip;
 use std::path::PathBuf;
@@ -134,6 +134,17 @@ impl Reviewer<'_> {
                 .find_older_findings(all, base)
                 .find_known(&snapshot, &found);
             zip(&mut is_known, in_base).for_each(|(is_known, is_in_base)| *is_known |= is_in_base);
+        }
+        // An assumed state can turn an old mistake into a conflict, which isn't the change's fault.
+        let may_be_old = |(finding, is_known): (&Finding, &bool)| {
+            !is_known && is_mutual_by_assumption(&snapshot, finding)
+        };
+        if zip(&found, &is_known).any(may_be_old) {
+            let assumed = older.with_assumed_states(&snapshot);
+            let in_base = (self.find_older_findings(all, &assumed)).find_known(&snapshot, &found);
+            for ((finding, is_known), is_in_base) in zip(zip(&found, &mut is_known), in_base) {
+                *is_known |= is_in_base && is_mutual_by_assumption(&snapshot, finding);
+            }
         }
         if let Some((files, known)) = unversioned.as_ref().zip(known_to_git) {
             files.mark_new(&snapshot, &known, &mut found, &mut is_known);

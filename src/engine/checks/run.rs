@@ -6,6 +6,7 @@
 //! `FixLister` computes quick fixes for the findings on demand.
 
 pub(crate) mod allow;
+mod covered_losses;
 mod finding_cache;
 mod finding_store;
 mod fix_lister;
@@ -30,7 +31,16 @@ pub use settings::{has_settings_errors, read_editor_settings};
 /// Runs all enabled checks and returns the findings, sorted by file and location. The `editor`
 /// settings override `gantrycd.hcl`.
 pub fn run(snapshot: &Snapshot, editor: &Settings) -> Vec<Finding> {
-    let mut findings = CheckRunner::new(snapshot, editor).into_vec();
+    run_for_filter(snapshot, editor, &[])
+}
+
+/// Like [`run`], for a caller that is going to filter out the `unreported` codes.
+pub fn run_for_filter(
+    snapshot: &Snapshot,
+    editor: &Settings,
+    unreported: &[&'static str],
+) -> Vec<Finding> {
+    let mut findings = CheckRunner::for_filter(snapshot, editor, unreported).into_vec();
     crate::remedies::confirm_advice(snapshot, findings.iter_mut().map(|it| (it, true)).collect());
     findings
 }

@@ -107,7 +107,7 @@ pub(super) use instance_lists::Instance;
 pub use instances::{BlockInstances, InstanceId, Repetition};
 pub(super) use instances::{InstancePaths, is_repeated};
 pub(super) use moved_blocks::Moves;
-pub(super) use named_parts::spell_argument;
+pub(super) use named_parts::{spell_argument, spell_with};
 pub(super) use object_references::LastingObjects;
 pub use output_sources::OutputSource;
 pub(super) use placement::PlacedProvider;

@@ -8,6 +8,7 @@
 
 use smallvec::SmallVec;
 
+use super::recorded::predict_recorded_values;
 use super::{ArgumentTrait, ComparedArgument, ValueDigest};
 
 const TYPE_NAMES: [&str; 9] = [
@@ -61,6 +62,25 @@ impl ComparedArgument {
             ArgumentChange::Replaces if self.has(ArgumentTrait::May) => ArgumentChange::MayReplace,
             change => change,
         }
+    }
+
+    /// Returns the digests that applying `configured` would leave in the state, for comparing two
+    /// versions of a configuration.
+    pub fn predict_recorded(&self, configured: ConfiguredArgument) -> SmallVec<ValueDigest, 4> {
+        // A provider may record a block that was never configured, but doesn't invent a named one.
+        if configured.blocks == 0
+            && !configured.has_more
+            && self.path.ends_with(".name")
+            && !self.has(ArgumentTrait::Computed)
+        {
+            return [ValueDigest::NoBlock].into();
+        }
+        let predicted = predict_recorded_values(self, configured);
+        let mut digests = predicted.unwrap_or_else(|| [ValueDigest::Unknown].into());
+        digests.retain(|it| *it != ValueDigest::Empty);
+        digests.sort_unstable();
+        digests.dedup();
+        digests
     }
 
     /// Whether the object was created with an argument that the provider has since retired, and the

@@ -181,7 +181,7 @@ impl RecordedArguments {
 
 /// Predicts the values that an apply will record for an argument. Returns `None` if they are
 /// unknown or the provider can influence them.
-fn predict_recorded_values(
+pub(super) fn predict_recorded_values(
     argument: &ComparedArgument,
     written: ConfiguredArgument,
 ) -> Option<SmallVec<ValueDigest, 4>> {

@@ -24,7 +24,7 @@ pub struct MoveEndpoint {
 }
 
 /// A `moved` block.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct MovedBlock {
     pub from: MoveEndpoint,
     pub to: MoveEndpoint,

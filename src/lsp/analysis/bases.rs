@@ -122,7 +122,6 @@ impl Bases {
                 name: base.name.clone(),
                 outdated_submodules: base.change.outdated_submodules.clone(),
                 arrived_at: base.arrived_at,
-                extends_old_states: true,
             };
             (root.clone(), revision)
         });

@@ -129,7 +129,11 @@ fn describe_edit(
     // The block itself may be untouched, so say what would replace it.
     let is_replacement = matches!(
         kind.effect,
-        EditEffect::Replaces | EditEffect::MayLoseData | EditEffect::MayReplace
+        EditEffect::Replaces
+            | EditEffect::MayDeleteData
+            | EditEffect::MayLoseData
+            | EditEffect::MayReachData
+            | EditEffect::MayReplace
     );
     if is_replacement && !arguments.is_empty() {
         line += &format!(", because of {}", quote_briefly(arguments.len(), arguments));
@@ -137,11 +141,12 @@ fn describe_edit(
     format!("{line} ({})", kind.reason)
 }
 
-/// Points out that a possible replacement would lose data, since no finding says so.
+/// Points out that an edit may lose data, since no finding says so.
 fn describe_loss(effect: EditEffect, block_count: usize) -> &'static str {
     match (effect, block_count) {
-        (EditEffect::MayLoseData, 1) => ", losing its data",
-        (EditEffect::MayLoseData, _) => ", losing their data",
+        (EditEffect::MayDeleteData | EditEffect::MayLoseData, 1) => ", losing its data",
+        (EditEffect::MayDeleteData | EditEffect::MayLoseData, _) => ", losing their data",
+        (EditEffect::MayReachData, _) => ", which may lose data",
         _ => "",
     }
 }
@@ -153,9 +158,10 @@ fn name_effect(effect: EditEffect) -> &'static str {
         EditEffect::DeletesInstances => "deletes instances of",
         EditEffect::Replaces => "replaces",
         EditEffect::Renames => "renames",
-        EditEffect::MayDelete => "may delete",
+        EditEffect::MayDeleteData | EditEffect::MayDelete => "may delete",
+        EditEffect::MayChangeInstances => "may change the instances of",
         EditEffect::MayLoseData | EditEffect::MayReplace => "may replace",
-        EditEffect::MayRelocate | EditEffect::Changes => "changes",
+        EditEffect::MayRelocate | EditEffect::MayReachData | EditEffect::Changes => "changes",
         EditEffect::Imports => "imports",
         EditEffect::Reads => "reads",
         EditEffect::Adds => "adds",
@@ -206,6 +212,7 @@ fn group_edits(review: &Snapshot, change: &ChangeReach) -> BTreeMap<Kind, Group>
             let effect = match file {
                 _ if revision.adds_file(path) => EditEffect::Adds,
                 OutsideFile::Backend => EditEffect::MayRelocate,
+                _ if change.files_reaching_data.contains(path) => EditEffect::MayReachData,
                 _ => EditEffect::Changes,
             };
             let kind = Kind {
@@ -256,6 +263,11 @@ fn classify(edit: &UncheckedEdit, address: Option<&Address>) -> Kind {
             "no rule for this setting",
             "confirm that this stack, and each one that reads its state, can still plan after the \
              apply",
+        ),
+        EditObstacle::LeftBehind => other(
+            "its objects may be left behind",
+            "confirm that the deleted stack's objects were destroyed or moved, or are meant to \
+             stay",
         ),
         EditObstacle::NoCaller => other(
             "no known stack uses the module",

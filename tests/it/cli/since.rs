@@ -15,6 +15,7 @@ mod competing_owners;
 mod defaults;
 mod deployed;
 mod destroyed_lists;
+mod doubts;
 mod duplicates;
 mod early_apply;
 mod edited_reads;

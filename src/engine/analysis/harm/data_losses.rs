@@ -35,7 +35,7 @@ pub fn find_data_losses(snapshot: &Snapshot) -> Vec<RowRef> {
 
 /// Lists the resource instances whose loss is either reported as part of a move or accepted by an
 /// `allow` comment on one.
-pub fn list_named_moves(snapshot: &Snapshot) -> BTreeSet<RowRef> {
+fn list_named_moves(snapshot: &Snapshot) -> BTreeSet<RowRef> {
     let mut moving = BTreeSet::new();
     for found in stack_moves(snapshot) {
         let named = found.lost_objects().chain(&found.accepted);

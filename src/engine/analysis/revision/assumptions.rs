@@ -422,9 +422,8 @@ impl OlderSnapshot {
         let may_lack_rows = |stack: &StackInput| {
             let is_unknown = stack.state.is_none() && !stack.is_never_applied();
             let base = self.revision.bases.find(&stack.directory);
-            let arrival = base.and_then(|base| base.arrived_at.filter(|_| base.extends_old_states));
+            let arrival = base.and_then(|base| base.arrived_at);
             (is_unknown || arrival.is_some_and(|time| stack.has_cached_state_older_than(time)))
-                && stack.unreadable.is_empty()
                 && stack.completeness.is_deployed()
                 && stack.completeness.is_root_module()
         };

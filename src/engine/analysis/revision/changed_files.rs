@@ -22,10 +22,11 @@ use gantrycd_language::syntax::{Body, Expression};
 use gantrycd_plan::LazyStack;
 use gantrycd_plan::causes::InputEdits;
 
+use super::unchecked_edits::reaches_store;
 use crate::snapshot::Snapshot;
 use crate::snapshot::revision::Revision;
 
-pub(super) struct ChangedFiles {
+pub(crate) struct ChangedFiles {
     /// The changed files, except for lock files and loaded files in which only comments or
     /// formatting changed.
     pub(super) paths: BTreeSet<PathBuf>,
@@ -129,6 +130,19 @@ impl ChangedFiles {
             .filter(|(path, _)| is_shared(path))
             .flat_map(|(_, names)| names.iter().map(|name| &**name))
             .collect()
+    }
+
+    /// Whether a variable file that no stack is known to use edits a variable that a store depends
+    /// on. A file inside a stack's directory is only matched with that stack.
+    pub(super) fn may_reach_store(&self, snapshot: &Snapshot, path: &Path) -> bool {
+        let Some(names) = self.edited_names.get(path) else {
+            return false;
+        };
+        let stacks = snapshot.stacks.iter_lazy();
+        let stacks = stacks.filter(|it| it.var_files.is_none() && it.plan.is_none());
+        let (own, others): (Vec<_>, Vec<_>) = stacks.partition(|it| may_set_variables(it, path));
+        let candidates = if own.is_empty() { others } else { own };
+        (candidates.iter()).any(|stack| names.iter().any(|name| reaches_store(stack, name)))
     }
 
     /// Lists the changed files that are neither part of a module nor known to supply values to any

@@ -241,7 +241,7 @@ fn find_uncertain_variables(
 fn is_new_variable(old: &StackInput, name: &str) -> bool {
     let mut root = old.module().into_iter();
     old.has_all_files()
-        && !old.completeness.inputs.is_partial()
+        && !old.completeness.receives_unseen_values()
         && root.any(|root| !root.variables.contains(name))
 }
 

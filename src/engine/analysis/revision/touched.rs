@@ -54,6 +54,8 @@ pub struct ChangeReach {
     /// The changed files of any kind that are outside of modules and that no stack is known to
     /// read.
     pub unassigned_files: Vec<PathBuf>,
+    /// Those of the `unassigned_files` that may change a value on which a store depends.
+    pub files_reaching_data: BTreeSet<PathBuf>,
     /// Whether the change may edit or remove an object or output. If not, it can't take anything
     /// away from another stack.
     changes_objects: bool,
@@ -113,6 +115,9 @@ impl ChangeReach {
             changes_objects: deletes_stacks,
             ..Self::default()
         };
+        let unassigned = reach.unassigned_files.iter();
+        let reaching = unassigned.filter(|path| files.may_reach_store(snapshot, path));
+        reach.files_reaching_data = reaching.cloned().collect();
         for part in parts {
             reach.touched.extend(part.touched);
             reach.unchecked.extend(part.unchecked);
@@ -189,6 +194,7 @@ impl ChangeReach {
             touched,
             unchecked,
             unassigned_files: Vec::new(),
+            files_reaching_data: BTreeSet::new(),
             stacks: BTreeSet::from([stack.id]),
             own_gaps: reasons
                 .into_iter()

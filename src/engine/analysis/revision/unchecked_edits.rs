@@ -13,15 +13,18 @@
 //! was missing, such as state or a variable's value.
 
 mod other_stacks;
+mod outside_blocks;
 mod resources;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::path::Path;
+use std::collections::BTreeSet;
 
 use gantrycd_base::versions::Versions;
-use gantrycd_identity::{Address, output_address};
-use gantrycd_inputs::project::{LikelyRole, StackId, is_module_file};
-use gantrycd_plan::causes::{OutputEdit, StackEdits, list_edited_settings};
+use gantrycd_identity::module_words::suggests_update;
+use gantrycd_identity::{Address, ModulePath, output_address};
+use gantrycd_inputs::project::StackId;
+use gantrycd_plan::causes::{
+    CallEdit, OutputEdit, StackEdits, list_edited_settings, may_call_store,
+};
 use gantrycd_plan::{Action, GapReason, LazyStack, Stack, StackContext};
 
 use super::changed_files::ChangedFiles;
@@ -30,6 +33,8 @@ use crate::snapshot::Snapshot;
 
 pub(super) use other_stacks::OtherStacks;
 use other_stacks::is_state_unknown;
+use outside_blocks::find_file_effect;
+pub(super) use outside_blocks::{list_outside_blocks, reaches_store};
 pub(super) use resources::find_gap;
 use resources::{find_effect, list_replacement_causes};
 
@@ -54,13 +59,19 @@ pub enum EditEffect {
     Renames,
     /// The stack may use a different state, or deploy to a different account, region or server.
     MayRelocate,
+    /// The edit may destroy an object that holds data or keys.
+    MayDeleteData,
     MayDelete,
     /// The edit may replace an object that holds data or keys.
     MayLoseData,
+    /// What the edit does is unknown, but the code that it may reach holds data or keys.
+    MayReachData,
     MayReplace,
     /// The stack reads an output from a different state than before.
     Reads,
     Imports,
+    /// The instances of a block that holds no data are unknown, and may change.
+    MayChangeInstances,
     Changes,
     Adds,
 }
@@ -98,6 +109,8 @@ pub enum EditObstacle {
     ProviderTarget,
     /// No check knows what the edited setting in the `terraform` block does.
     UnknownSetting,
+    /// No check can tell what becomes of a deleted stack's objects.
+    LeftBehind,
     /// No stack in the workspace calls the edited module.
     NoCaller,
 }
@@ -135,11 +148,12 @@ impl EditAudit<'_> {
                 obstacle: self.audit_resource(edit)?,
                 subject: edit.address.to_string(),
                 stack: Some(self.stack.id),
-                effect: find_effect(self.stack, edit),
+                effect: find_effect(self.snapshot, self.stack, edit),
                 arguments: list_replacement_causes(edit),
             })
         });
-        let mut found: Vec<_> = resources.collect();
+        let calls = (unread_calls.iter()).map(|(call, edit)| self.audit_call(call, edit));
+        let mut found: Vec<_> = resources.chain(calls).collect();
         let mut add = |subject: String, effect: EditEffect, obstacle: Option<EditObstacle>| {
             let stack = Some(self.stack.id);
             found.extend(obstacle.map(|obstacle| UncheckedEdit {
@@ -156,9 +170,6 @@ impl EditAudit<'_> {
                 edit.action.into(),
                 self.audit_output(edit),
             );
-        }
-        for (call, &(action, gap)) in unread_calls {
-            add(call.clone(), action.into(), Some(gap.into()));
         }
         for key in providers {
             let subject = format!("provider.{}", key.as_str());
@@ -198,8 +209,9 @@ impl EditAudit<'_> {
             );
         }
         if let Some(gap) = self.find_unit_gap() {
+            let may_reach_data = self.has_new_store_inputs();
             for path in self.current().used_paths(&self.files.paths) {
-                let effect = find_file_effect(self.snapshot, path);
+                let effect = find_file_effect(self.snapshot, path, may_reach_data);
                 add(
                     self.snapshot.relative(path).into(),
                     effect,
@@ -226,6 +238,39 @@ impl EditAudit<'_> {
 
     fn has_consumers(&self, address: &str) -> bool {
         self.touched.iter().any(|it| it.address == address)
+    }
+
+    fn audit_call(&self, call: &str, edit: &CallEdit) -> UncheckedEdit {
+        let mut arguments = edit.arguments.clone();
+        arguments.retain(|name| !suggests_update(name));
+        let holds_data =
+            || ModulePath::parse(call).is_some_and(|it| may_call_store(self.stack, &it));
+        let effect = match edit.action {
+            Action::Update if !arguments.is_empty() && holds_data() => EditEffect::MayReachData,
+            Action::Unknown if holds_data() => EditEffect::MayDeleteData,
+            Action::Unknown if edit.has_unknown_instances => EditEffect::MayChangeInstances,
+            action => action.into(),
+        };
+        UncheckedEdit {
+            subject: call.to_owned(),
+            stack: Some(self.stack.id),
+            effect,
+            arguments,
+            obstacle: edit.gap.into(),
+        }
+    }
+
+    /// Whether the change edits the inputs of a Terragrunt unit whose module wasn't read, but seems
+    /// to hold data.
+    fn has_new_store_inputs(&self) -> bool {
+        let Some(old) = self
+            .old
+            .filter(|it| it.module().is_none_or(|it| it.resources().is_empty()))
+        else {
+            return false;
+        };
+        let edits = (self.files).find_input_edits(self.snapshot, old, self.current());
+        edits.variables.contains("inputs") && may_call_store(self.stack, &ModulePath::default())
     }
 
     fn audit_output(&self, edit: &OutputEdit) -> Option<EditObstacle> {
@@ -348,96 +393,4 @@ impl EditAudit<'_> {
             .cloned()
             .collect()
     }
-}
-
-fn find_file_effect(snapshot: &Snapshot, path: &Path) -> EditEffect {
-    match &snapshot.revision {
-        Some(revision) if revision.adds_file(path) => EditEffect::Adds,
-        _ => EditEffect::Changes,
-    }
-}
-
-/// Lists the unchecked edits that don't show up in any stack's blocks: deleted stacks, and edits to
-/// incomplete backends, to modules that no stack uses, and to shared variable files.
-pub(super) fn list_outside_blocks(snapshot: &Snapshot, files: &ChangedFiles) -> Vec<UncheckedEdit> {
-    let revision = snapshot.revision.iter();
-    let deleted = revision
-        .clone()
-        .flat_map(|it| it.list_deleted_without_ids());
-    let deleted = deleted.map(|id| UncheckedEdit {
-        subject: id.name().to_owned(),
-        stack: None,
-        effect: EditEffect::DeletesStack,
-        arguments: Vec::new(),
-        obstacle: GapReason::DeletedStack.into(),
-    });
-    let backends = revision.flat_map(|it| &it.unresolved_backends);
-    let backends = backends.map(|id| UncheckedEdit {
-        subject: "backend".to_owned(),
-        stack: Some(*id),
-        effect: EditEffect::MayRelocate,
-        arguments: Vec::new(),
-        obstacle: EditObstacle::UnknownStateAddress,
-    });
-    let unused = snapshot.unused_directories.iter();
-    let roles: BTreeMap<_, _> = unused.map(|it| (&*it.module.directory, it)).collect();
-    let edited = files.paths.iter().filter(|it| is_module_file(it));
-    let directories = edited.filter_map(|path| {
-        let directory = path.parent()?;
-        let obstacle = match roles.get(directory).map(|it| it.role()) {
-            Some(LikelyRole::Stack) => GapReason::UnnamedStack.into(),
-            Some(_) => EditObstacle::NoCaller,
-            None if snapshot.stacks_of(snapshot.file(path)?).is_empty()
-                && snapshot.stacks_affected_by(path).is_empty() =>
-            {
-                EditObstacle::NoCaller
-            }
-            None => return None,
-        };
-        let subject = snapshot.relative(path).into();
-        Some(UncheckedEdit {
-            subject,
-            stack: None,
-            effect: if files.deleted_with_resources.contains(path) {
-                EditEffect::Deletes
-            } else {
-                find_file_effect(snapshot, path)
-            },
-            arguments: Vec::new(),
-            obstacle,
-        })
-    });
-    let variables = list_unassigned_variables(snapshot, files);
-    deleted
-        .chain(backends)
-        .chain(directories)
-        .chain(variables)
-        .collect()
-}
-
-/// Lists the variables edited in shared variable files, once for each stack that lacks a value for
-/// them and has no `var_files` setting. The pipeline may be passing the shared file to that stack
-/// too.
-fn list_unassigned_variables(snapshot: &Snapshot, files: &ChangedFiles) -> Vec<UncheckedEdit> {
-    let edited = files.list_shared_variables(snapshot);
-    let mut found = Vec::new();
-    for stack in snapshot.stacks.iter_lazy() {
-        if stack.var_files.is_some() || stack.unit.is_some() || stack.plan.is_some() {
-            continue;
-        }
-        let gap = stack.outline.coverage.gaps.get(&GapReason::UnknownValue);
-        for cause in gap.iter().flat_map(|gap| &gap.causes) {
-            let name = cause.strip_prefix("var.");
-            if name.is_some_and(|name| edited.contains(name)) {
-                found.push(UncheckedEdit {
-                    subject: cause.to_string(),
-                    stack: Some(stack.id),
-                    effect: EditEffect::Changes,
-                    arguments: Vec::new(),
-                    obstacle: GapReason::UnknownValue.into(),
-                });
-            }
-        }
-    }
-    found
 }

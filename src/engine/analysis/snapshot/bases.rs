@@ -21,9 +21,6 @@ pub struct BaseRevision {
     /// When the revision arrived in this clone. State that was cached before then may lack the
     /// revision's objects.
     pub arrived_at: Option<SystemTime>,
-    /// Whether state cached before `arrived_at` is assumed to contain the revision's objects too.
-    /// Only editors assume this, so that the result in CI doesn't depend on timestamps.
-    pub extends_old_states: bool,
 }
 
 /// The base revision of each repository, keyed by the repository's root.

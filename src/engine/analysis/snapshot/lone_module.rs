@@ -14,9 +14,18 @@ use crate::snapshot::Snapshot;
 pub fn lone_module(snapshot: &Snapshot, file: &ConfigFile) -> Option<StackContext> {
     let directory = file.path.parent().filter(|_| is_module_file(&file.path))?;
     let files = list_module_files(snapshot, directory).cloned().collect();
+    Some(lone_stack(snapshot, directory, files).context())
+}
+
+/// Builds a stand-in stack that consists of the module with these `files`.
+pub(crate) fn lone_stack(
+    snapshot: &Snapshot,
+    directory: &Path,
+    files: Vec<Arc<ConfigFile>>,
+) -> LazyStack {
     let module = Arc::new(Module::new(directory.into(), files, None));
     let input = lone_module_input(&module, snapshot.top_directory_of(directory));
-    Some(LazyStack::unplanned(input, Default::default(), &snapshot.registry).context())
+    LazyStack::unplanned(input, Default::default(), &snapshot.registry)
 }
 
 /// Lists the files of the module in `directory`, in no particular order.

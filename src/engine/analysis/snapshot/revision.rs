@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use gantrycd_base::files::Overlay;
 use gantrycd_identity::Address;
-use gantrycd_inputs::project::{StackId, StateAddress};
+use gantrycd_inputs::project::{StackId, StateAddress, UnusedDirectory};
 use gantrycd_plan::moves::{MoveFingerprint, PastedBlock, select_declared};
 use gantrycd_plan::{GapReason, LazyStack};
 
@@ -37,6 +37,8 @@ pub struct Revision {
     /// The stacks whose backend or directory changed, but whose state address isn't fully known in
     /// at least one revision.
     pub(crate) unresolved_backends: Vec<StackId>,
+    /// The base revision's directories that were neither a stack nor used by one.
+    pub(crate) older_unused: Arc<[UnusedDirectory]>,
     /// The state addresses that a stack has certainly stopped using, each with that stack's ID in
     /// the base revision.
     pub(crate) abandoned_states: BTreeMap<StateAddress, StackId>,
@@ -52,18 +54,15 @@ pub struct Revision {
 }
 
 impl Revision {
-    /// Lists the deleted stacks that have no state and whose configuration doesn't reveal their state
-    /// address or all of their object IDs, so that some of their consumers can't be found.
-    pub(crate) fn list_deleted_without_ids(&self) -> impl Iterator<Item = StackId> {
-        let deleted = self.deleted.values().filter(|stack| {
-            let mut gaps = stack.outline.coverage.gaps.keys();
-            stack.state.is_none()
-                && stack.completeness.is_deployed()
-                && self.relocated_stacks(stack.id).is_empty()
-                && (stack.address_gap().is_some()
-                    || gaps.any(|reason| *reason != GapReason::UnsupportedProvider))
-        });
-        deleted.map(|it| it.id)
+    /// Whether a deleted stack has no state, and its configuration doesn't reveal its state address
+    /// or all of its object IDs, so that some of its consumers can't be found.
+    pub(crate) fn hides_consumers(&self, deleted: &LazyStack) -> bool {
+        let mut gaps = deleted.outline.coverage.gaps.keys();
+        deleted.state.is_none()
+            && deleted.completeness.is_deployed()
+            && self.relocated_stacks(deleted.id).is_empty()
+            && (deleted.address_gap().is_some()
+                || gaps.any(|reason| *reason != GapReason::UnsupportedProvider))
     }
 
     /// Returns the current ID of a stack from the base revision, or `None` if it was deleted.

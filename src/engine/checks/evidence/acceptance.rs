@@ -81,7 +81,10 @@ impl Acceptance {
         let mut steps = Vec::new();
         if !self.lines.is_empty() {
             let lines = self.lines.iter().map(|it| name_line(snapshot, it, shown));
-            let lines = join_briefly(self.lines.len(), lines);
+            // Two findings may mark different parts of the same line.
+            let mut lines: Vec<_> = lines.collect();
+            lines.dedup();
+            let lines = join_briefly(lines.len(), lines);
             steps.push(if self.has_outdated_comment {
                 format!(
                     "write {} above {lines}, because the existing comment was for an earlier \

@@ -153,7 +153,7 @@ impl DeletedBlock {
 
     /// Identifies the deleted block behind an address: the outermost module call that is missing
     /// from the module tree, or otherwise the resource itself.
-    fn find(stack: &Stack, address: &Address) -> Option<Self> {
+    pub(crate) fn find(stack: &StackInput, address: &Address) -> Option<Self> {
         let tree = stack.tree.as_ref()?;
         let mut node = NodeId::ROOT;
         let mut header = vec!["resource", &address.resource_type, &address.name];

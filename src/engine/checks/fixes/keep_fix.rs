@@ -18,19 +18,20 @@
 
 use std::collections::BTreeMap;
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{Snapshot, find_missing_move};
 use gantrycd_base::text::{count_noun, quote};
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::config::ConfigFile;
-use gantrycd_inputs::project::RowId;
+use gantrycd_inputs::project::{RowId, StackInput, is_editable};
 use gantrycd_plan::Action;
+use gantrycd_plan::causes::MissingMove;
 use gantrycd_plan::moves::{ChangedKeys, Move, NewAddress, NewAddresses, new_addresses};
 
 use super::forget_fix::{RemovalEdits, add_to_stack, append_block, has_keys};
 use super::move_place::PlacedMove;
 use super::outdated_blocks::prepare_move;
 use super::{Fix, UnsoundState};
-use crate::model::steps::TakeFix;
+use crate::model::steps::{MovePlace, TakeFix};
 
 /// The largest group of related resource instances that the fix is offered for. The limit exists
 /// because every finding in a group repeats the fix.
@@ -58,7 +59,9 @@ pub(crate) fn keep_step(snapshot: &Snapshot, row: RowRef) -> Option<TakeFix> {
     {
         return Some(step);
     }
-    let kept = KeptObjects::find(snapshot, row)?;
+    let Some(kept) = KeptObjects::find(snapshot, row) else {
+        return missing_move_step(snapshot, row);
+    };
     let step = kept.to_step(snapshot, row);
     // The fix can't edit every file, but a handwritten `moved` block is just as safe.
     (kept.is_moved || kept.into_fix(snapshot, row).is_some()).then_some(step)
@@ -70,6 +73,36 @@ pub(crate) fn move_step(snapshot: &Snapshot, row: RowRef) -> Option<TakeFix> {
     shift_step(snapshot, row)
         .or_else(|| own_move_step(snapshot, row))
         .or_else(|| origin_move_step(snapshot, row))
+        .or_else(|| missing_move_step(snapshot, row))
+}
+
+fn missing_move_step(snapshot: &Snapshot, row: RowRef) -> Option<TakeFix> {
+    let missing = find_missing_move(snapshot, row)?;
+    advise_move(snapshot, snapshot.stacks.lazy(row.stack), missing)
+}
+
+/// Returns the advice for a move that only comparing two revisions shows. There is no fix, because
+/// no state shows which other resources have to move with it.
+pub(crate) fn advise_move(
+    snapshot: &Snapshot,
+    stack: &StackInput,
+    MissingMove { module, block }: &MissingMove,
+) -> Option<TakeFix> {
+    let directory = &stack
+        .node_module(stack.tree.as_ref()?.find(module)?)
+        .directory;
+    let place = match *directory == stack.directory {
+        true => MovePlace::Stack(stack.id),
+        false if is_editable(directory) => MovePlace::Module(snapshot.relative(directory).into()),
+        false => return None,
+    };
+    Some(TakeFix::Move {
+        place,
+        from: block.from.to_string(),
+        to: block.to.to_string(),
+        related: 0,
+        other_stacks: Vec::new(),
+    })
 }
 
 /// Returns the advice for a block whose objects shift to other `count` indexes. There is no fix,
@@ -146,6 +179,9 @@ impl<'a> KeptObjects<'a> {
             Some(NewAddress::Unmovable | NewAddress::Unknown) => return None,
             None => false,
         };
+        if !is_moved && find_missing_move(snapshot, at).is_some() {
+            return None;
+        }
         let mut kept = Self {
             is_moved,
             ..Self::default()

@@ -48,6 +48,13 @@ pub(super) fn limit_to_revision(snapshot: &Snapshot, finding: &mut Finding) -> b
     limit_to_assumed_states(snapshot, finding) && limit_to_assumed_scopes(snapshot, finding)
 }
 
+/// Whether a finding is about a conflict that no party's apply causes, in a stack whose state is
+/// assumed.
+pub(super) fn is_mutual_by_assumption(snapshot: &Snapshot, finding: &Finding) -> bool {
+    finding.conflict.as_ref().is_some_and(|it| it.is_mutual())
+        && list_stacks(snapshot, finding).any(|stack| stack.assumed.is_some())
+}
+
 fn list_stacks<'a>(
     snapshot: &'a Snapshot,
     finding: &Finding,
@@ -179,7 +186,6 @@ fn limit_to_assumed_states(snapshot: &Snapshot, finding: &mut Finding) -> bool {
         return true;
     }
     if finding.is_data_loss() && has_collided(snapshot, finding.parties[0]) {
-        finding.limit_to(Certainty::Possible);
         finding.text.add_caveat(format!(
             "several resources create this object in {revision}, and this may not be the one that \
              succeeded"

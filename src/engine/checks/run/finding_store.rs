@@ -111,6 +111,8 @@ pub(super) struct FindingStore {
     changed_files: FxHashSet<Arc<Path>>,
     /// See [`Self::reveal_accepted_losses`].
     shows_accepted_losses: bool,
+    /// Whether to keep the `data-loss` findings that a `shared-state` finding explains.
+    pub(super) shows_shared_state_losses: bool,
 }
 
 /// The result of `commit` for one file.
@@ -240,7 +242,10 @@ impl FindingStore {
                 .filter(|it| {
                     self.shows_accepted_losses && it.is_destructive() || !is_accepted(snapshot, it)
                 })
-                .filter(|it| !self.shared_state_losses.explain(snapshot, it))
+                .filter(|it| {
+                    self.shows_shared_state_losses && it.is_data_loss()
+                        || !self.shared_state_losses.explain(snapshot, it)
+                })
                 .collect();
             drop_notes_at_duplicates(&mut shown);
             shown.sort_by(|a, b| a.sort_key().cmp(&b.sort_key()));

@@ -28,6 +28,7 @@ use rayon::prelude::*;
 use rustc_hash::FxHashSet;
 
 use super::allow::is_accepted;
+use super::covered_losses::drop_covered_losses;
 use super::finding_cache::FindingCache;
 use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
 use super::moved_objects::share_help_of_moves;
@@ -38,7 +39,7 @@ use crate::evidence::sites::add_cause_sites;
 use crate::evidence::state_age;
 use crate::fixes::generated_code::{add_related_unit, move_to_written_text};
 use crate::model::stack_findings::{MergedFindings, Reporter};
-use crate::model::{Check, CheckScope, Finding, FixData, StackFindings};
+use crate::model::{Check, CheckScope, Finding, FixData, StackFindings, codes};
 use crate::remedies::{UnreadyStacks, withhold_useless_fetch};
 use crate::rules::inputs::{syntax, unreadable_file};
 use crate::rules::stacks::breaks_reader;
@@ -52,6 +53,9 @@ pub struct CheckRunner {
     settings: MergedSettings,
     /// The checks that are enabled in the settings.
     checks: Vec<&'static Check>,
+    /// The codes that the caller filters out, and whose findings therefore can't stand in for a
+    /// loss.
+    unreported: Vec<&'static str>,
     cache: Option<FindingCache>,
     store: FindingStore,
     merged: MergedFindings,
@@ -70,7 +74,15 @@ pub struct CheckRunner {
 impl CheckRunner {
     /// Runs all enabled checks. The `editor` settings override `gantrycd.hcl`.
     pub fn new(snapshot: &Snapshot, editor: &Settings) -> Self {
-        Self::empty(snapshot, editor).check_all(snapshot)
+        Self::for_filter(snapshot, editor, &[])
+    }
+
+    /// Like [`Self::new`], for a caller that is going to filter out the `unreported` codes.
+    pub fn for_filter(snapshot: &Snapshot, editor: &Settings, unreported: &[&'static str]) -> Self {
+        let mut runner = Self::empty(snapshot, editor);
+        runner.unreported = unreported.to_vec();
+        runner.store.shows_shared_state_losses = unreported.contains(&codes::SHARED_STATE);
+        runner.check_all(snapshot)
     }
 
     fn check_all(mut self, snapshot: &Snapshot) -> Self {
@@ -124,6 +136,7 @@ impl CheckRunner {
         Self {
             checks: settings.enabled_checks().collect(),
             settings,
+            unreported: Vec::new(),
             cache: None,
             store: FindingStore::default(),
             merged: MergedFindings::default(),
@@ -179,8 +192,8 @@ impl CheckRunner {
                 .any(|stack| settings.is_old(stack))
         });
         if has_other_age || !settings.has_same_checks(&self.settings) {
-            let empty = Self::empty(snapshot, editor);
-            let before = std::mem::replace(self, empty.check_all(snapshot));
+            let fresh = Self::for_filter(snapshot, editor, &self.unreported);
+            let before = std::mem::replace(self, fresh);
             self.store.mark_differences(before.store);
         } else {
             if !is_same_arc(self.snapshot.cache.as_ref(), snapshot.cache.as_ref()) {
@@ -436,6 +449,7 @@ impl CheckRunner {
             CheckScope::Workspace(check) => check(snapshot),
             _ => Vec::new(),
         });
+        drop_covered_losses(snapshot, &mut findings, &self.unreported);
         // Don't advise applying a stack that other findings show isn't ready. When there is a base
         // revision, the review does this later, once the severities are final.
         if snapshot.revision.is_none() && findings.iter().any(Finding::advises_apply) {

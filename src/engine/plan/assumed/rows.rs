@@ -213,7 +213,7 @@ fn assume_row(
     let configured = reader.resource_config(id, address, None);
     let source = configured.provider.source.as_deref()?;
     let attributes = RowAttributes {
-        survives_destroy: may_survive_destroy(evaluations, address)?,
+        survives_destroy: survives_destroy(evaluations, address)?,
         ..with_id.unwrap_or_default()
     };
     let mut assumed = StateRow {
@@ -239,18 +239,17 @@ fn assume_row(
     })
 }
 
-/// Whether an argument may tell the provider to keep the object when the resource is destroyed.
-/// Returns `None` if the resource isn't found.
-fn may_survive_destroy(evaluations: &Evaluations, address: &Address) -> Option<bool> {
+/// Whether an argument tells the provider to keep the object when the resource is destroyed, or
+/// `None` if that is unknown.
+fn survives_destroy(evaluations: &Evaluations, address: &Address) -> Option<bool> {
     let resource = evaluations.with_defaults.resource_at(address)?;
     let arguments = ProviderRules::for_type(&address.resource_type).keeping_arguments;
-    Some(arguments.iter().any(|(name, keeping)| {
-        let value = evaluations.with_defaults.argument(&resource, name);
-        !value.is_null()
-            && value
-                .to_visible_text()
-                .is_none_or(|text| *text == **keeping)
-    }))
+    arguments
+        .iter()
+        .try_fold(false, |survives, (name, keeping)| {
+            let value = evaluations.with_defaults.argument(&resource, name);
+            Some(survives || !value.is_null() && *value.to_visible_text()? == **keeping)
+        })
 }
 
 /// Adds the arguments that are needed to detect overlaps, in which different resources conflict

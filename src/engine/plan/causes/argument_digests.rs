@@ -20,8 +20,11 @@ mod references;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, Hash};
+use std::iter::successors;
 use std::rc::Rc;
 
+use gantrycd_base::versions::Versions;
+use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{Address, InstanceKey};
 use gantrycd_inputs::config::{Argument, MergedBlock};
@@ -29,7 +32,7 @@ use gantrycd_language::eval::Value;
 use gantrycd_language::syntax::{Body, NestedBlock};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use crate::evaluation::{BlockInstance, Evaluation, EvaluationScope, SourceValue};
+use crate::evaluation::{BlockInstance, Evaluation, EvaluationScope, SourceValue, spell_with};
 use references::Referent;
 
 /// The digests of a block's arguments, keyed by argument name or nested block type. Null arguments
@@ -134,6 +137,27 @@ impl<'a> Digester<'a> {
         )
     }
 
+    /// Spells out a string argument, naming each unknown part after its digest. Returns `None` if
+    /// it is omitted, or empty, in which case the provider picks a value too.
+    pub(super) fn spell(&self, block: &BlockInstance, path: &str) -> Option<String> {
+        let value = self.evaluation.argument_at(block, path);
+        if value.is_null() || value.is_collection() || value.as_text() == Some("") {
+            return None;
+        }
+        spell_with(&self.evaluation, block, path, &|scope, part| {
+            // A part that isn't in the block's own module was passed by the call of its module.
+            let caller = successors(Some(block.clone()), |it| {
+                self.evaluation.calling_block(it.module_instance)
+            })
+            .find(|it| it.module_instance == scope.instance);
+            let context = Context {
+                scope: *scope,
+                block: caller.map(|it| it.block),
+            };
+            self.digest_expression(context, part, &[])
+        })
+    }
+
     fn digest_written(&self, block: &BlockInstance, argument: &Argument, path: &[Selector]) -> u64 {
         let context = Context {
             scope: self.evaluation.scope(block, argument.file),
@@ -232,4 +256,15 @@ fn select<'v>(value: &'v Value, key: &InstanceKey) -> Option<&'v Value> {
         InstanceKey::Name(name) => value.entry_value(name),
         InstanceKey::Index(index) => value.elements().get(usize::try_from(*index).ok()?),
     }
+}
+
+/// Whether two versions of a block have the same value for an argument, even if one of them builds
+/// it differently, such as with `format`.
+pub(super) fn has_same_value(versions: Versions<(&Digester, &BlockInstance)>, path: &str) -> bool {
+    let digests = versions.map(|(digester, block)| digester.digest_argument(block, path));
+    let is_respelled = || {
+        let texts = versions.map(|(digester, block)| digester.spell(block, path));
+        texts.old.as_deref().is_some_and(has_placeholder) && texts.old == texts.new
+    };
+    digests.old == digests.new || digests.old.is_some() && digests.new.is_some() && is_respelled()
 }

@@ -21,12 +21,13 @@ use gantrycd_inputs::project::{InputVariables, NodeId, ResourceId, RowId};
 use gantrycd_inputs::state::saved_plan::{ResourceAction, SavedPlan};
 use gantrycd_language::eval::Value;
 
-use super::argument_digests::{ArgumentDigests, InputEdits};
+use super::argument_digests::{ArgumentDigests, InputEdits, has_same_value};
 use super::edit_effects::{CollisionRisk, list_replacing_arguments};
 use super::edit_reach::find_reached_nodes;
-use super::stack_version::{Declared, StackVersion, index_rows};
-use crate::evaluation::Moves;
+use super::stack_version::{Declared, StackVersion, index_rows, list_resources};
+use crate::evaluation::{Evaluation, Moves};
 use crate::model::{Action, GapReason, ScopeKey, Stack, StackContext};
+use crate::predict::{find_removed_block, removed_block_destroys};
 
 /// Everything that a change edits in one stack.
 #[derive(Default)]
@@ -34,9 +35,8 @@ pub struct StackEdits {
     pub resources: Vec<ResourceEdit>,
     /// The outputs that change or are removed.
     pub outputs: Vec<OutputEdit>,
-    /// The added, edited and deleted module calls whose module wasn't read, keyed by address. The
-    /// action is `Unknown` if the call may lose instances.
-    pub unread_calls: BTreeMap<String, (Action, GapReason)>,
+    /// The added, edited and deleted module calls whose module wasn't read, keyed by address.
+    pub unread_calls: BTreeMap<String, CallEdit>,
     /// The provider configurations that may deploy to a different account, region or server after
     /// the edit.
     pub providers: BTreeSet<ScopeKey>,
@@ -61,6 +61,17 @@ pub struct ResourceEdit {
     pub replacing_arguments: Vec<Box<str>>,
     /// How a new resource could collide with another stack's object. It's `None` for other edits.
     pub collision_risk: CollisionRisk,
+}
+
+pub struct CallEdit {
+    /// What the edit does to the call. It's `Unknown` if the call may lose instances.
+    pub action: Action,
+    /// Why the module wasn't read.
+    pub gap: GapReason,
+    /// The inputs whose value changes.
+    pub arguments: Vec<Box<str>>,
+    /// Whether the call's `count` or `for_each` is unknown in either revision.
+    pub has_unknown_instances: bool,
 }
 
 pub struct OutputEdit {
@@ -156,7 +167,7 @@ impl StackEdits {
         let Some(version) = StackVersion::new(stack, &stack.input_variables, stack, None) else {
             return edits;
         };
-        for (address, declared) in version.list_resources() {
+        for (address, declared) in list_resources(version.evaluation(), |_| true) {
             let row = version.rows.get(&address).copied();
             edits.resources.push(ResourceEdit::new(
                 address,
@@ -167,26 +178,32 @@ impl StackEdits {
         }
         edits.assess_new_resources(&version);
         let calls = version.list_unread_calls(|_, _| false).into_iter();
-        edits.unread_calls = calls
-            .map(|(address, (gap, _))| (address, (Action::Create, gap)))
-            .collect();
+        let to_edit = |gap| CallEdit {
+            action: Action::Create,
+            gap,
+            arguments: Vec::new(),
+            has_unknown_instances: false,
+        };
+        edits.unread_calls = (calls.map(|(address, (gap, _))| (address, to_edit(gap)))).collect();
         edits.imports = version.digest_imports().into_keys().collect();
         edits
     }
 
     /// Lists the edits between two versions of a stack.
     pub fn between(old: &OlderStack, new: &Stack) -> Self {
-        let [old_inputs, new_inputs] = select_inputs(old.context, new);
+        let hides_defaults =
+            old.context.has_unverifiable_defaults() && new.has_unverifiable_defaults();
+        let [old_inputs, new_inputs] = select_inputs(old.context, new, hides_defaults);
         let before = StackVersion::new(old.context, &old_inputs, old.plan, None);
         let after = StackVersion::new(new, &new_inputs, new, Some(old.input_edits));
         let (Some(before), Some(mut after)) = (before, after) else {
             return Self::for_new_stack(new);
         };
         let resources = Versions {
-            old: before.list_resources(),
-            new: after.list_resources(),
+            old: list_resources(before.evaluation(), |_| true),
+            new: list_resources(after.evaluation(), |_| true),
         };
-        after.digester.old_addresses = find_moves(&after, &resources);
+        after.digester.old_addresses = find_moves(after.evaluation(), &resources);
         let reached = old
             .has_same_inputs
             .then(|| find_reached_nodes(&before.digester, &after.digester));
@@ -231,8 +248,7 @@ impl StackEdits {
 type Resources = Versions<BTreeMap<Address, Declared>>;
 
 /// Maps the new address of each moved resource to its old one.
-fn find_moves(after: &StackVersion, resources: &Resources) -> BTreeMap<Address, Address> {
-    let evaluation = after.evaluation();
+fn find_moves(evaluation: &Evaluation, resources: &Resources) -> BTreeMap<Address, Address> {
     let is_declared = |address: &Address| resources.new.contains_key(address);
     let gone: Vec<_> = resources.old.keys().filter(|it| !is_declared(it)).collect();
     let moved = Moves::new(evaluation.tree, evaluation.stack)
@@ -241,6 +257,27 @@ fn find_moves(after: &StackVersion, resources: &Resources) -> BTreeMap<Address, 
     pairs
         .filter_map(|(new, old)| Some((new?, old.clone())))
         .collect()
+}
+
+/// Decides what happens to an old resource instance that is neither declared nor in a state.
+/// `open_blocks` holds the blocks whose instances are unknown.
+fn judge_absence(
+    evaluation: &Evaluation,
+    address: &Address,
+    open_blocks: &BTreeSet<ResourceId>,
+) -> Action {
+    let stack = evaluation.stack;
+    let is_destroyed = match evaluation.tree.find_resource(address) {
+        Some((block, _)) => (!open_blocks.contains(&block)).then_some(true),
+        None => find_removed_block(stack, address).map_or(Some(true), |removed| {
+            removed_block_destroys(stack, &removed)
+        }),
+    };
+    match is_destroyed {
+        Some(true) => Action::Destroy,
+        Some(false) => Action::Forget,
+        None => Action::Unknown,
+    }
 }
 
 struct Comparison<'a> {
@@ -289,6 +326,8 @@ impl Comparison<'_> {
     fn compare_resources(&self, mut resources: Resources) -> Vec<ResourceEdit> {
         let Self { before, after, .. } = self;
         let mut edits = Vec::new();
+        let placeholders = resources.new.values().filter(|it| it.is_placeholder);
+        let open_blocks: BTreeSet<_> = placeholders.map(|it| it.block).collect();
         for (address, declared) in resources.new {
             let moved_from = after.digester.old_addresses.get(&address);
             let older = resources
@@ -325,7 +364,10 @@ impl Comparison<'_> {
         }
         for (address, old) in resources.old {
             let row = (self.find_row(&address)).or_else(|| self.find_row_at_risk(old));
-            let action = row.map_or(Action::Destroy, |row| after.plan.rows.change(row).action);
+            let action = match row {
+                Some(row) => after.plan.rows.change(row).action,
+                None => judge_absence(after.evaluation(), &address, &open_blocks),
+            };
             edits.push(ResourceEdit {
                 old_block: Some(old.block),
                 ..ResourceEdit::new(address, row, None, action)
@@ -351,6 +393,17 @@ impl Comparison<'_> {
         }
         let old = before.instance(old_address, declared.old.block);
         let new = after.instance(&edit.address, declared.new.block);
+        let blocks = Versions {
+            old: (&before.digester, &old),
+            new: (&after.digester, &new),
+        };
+        let is_own = |name: &str| {
+            new.block
+                .provider_arguments()
+                .iter()
+                .any(|it| **it == *name)
+        };
+        (edit.arguments).retain(|name| !is_own(name) || !has_same_value(blocks, name));
         edit.unknown_arguments = edit.arguments.clone();
         edit.unknown_arguments.retain(|it| {
             !after
@@ -390,7 +443,7 @@ impl Comparison<'_> {
         edits.collect()
     }
 
-    fn compare_unread_calls(&self) -> BTreeMap<String, (Action, GapReason)> {
+    fn compare_unread_calls(&self) -> BTreeMap<String, CallEdit> {
         let new = self
             .after
             .list_unread_calls(|node, _| self.is_reached(node));
@@ -409,7 +462,21 @@ impl Comparison<'_> {
         old.iter()
             .chain(&new)
             .filter(|(address, _)| old.get(*address) != new.get(*address))
-            .map(|(address, (gap, _))| (address.clone(), (find_action(address), *gap)))
+            .map(|(address, (gap, _))| {
+                let [old_digest, new_digest] = [&old, &new].map(|it| it.get(address)?.1.as_ref());
+                let both = old_digest.zip(new_digest);
+                let edit = CallEdit {
+                    action: find_action(address),
+                    gap: *gap,
+                    arguments: both
+                        .map(|(old, new)| list_differences(&old.arguments, &new.arguments))
+                        .unwrap_or_default(),
+                    has_unknown_instances: both.is_some_and(|(old, new)| {
+                        old.instances.is_none() || new.instances.is_none()
+                    }),
+                };
+                (address.clone(), edit)
+            })
             .collect()
     }
 
@@ -442,11 +509,19 @@ impl Comparison<'_> {
 ///
 /// A variable that merely becomes unknown, for example because a workflow was added, hasn't been
 /// edited, so it's treated as unknown in both. The coverage report accounts for it instead.
-fn select_inputs<'a>(old: &'a StackContext, new: &'a StackContext) -> [Cow<'a, InputVariables>; 2] {
-    let hides_defaults = old.has_unverifiable_defaults() && new.has_unverifiable_defaults();
+pub(super) fn select_inputs<'a>(
+    old: &'a StackContext,
+    new: &'a StackContext,
+    hides_defaults: bool,
+) -> [Cow<'a, InputVariables>; 2] {
     let mut both = [old, new].map(|stack| match stack.module() {
         // Ignore the defaults, because a block that a default disables may still be deployed.
-        Some(root) if hides_defaults => Cow::Owned(stack.input_variables.without_defaults(root)),
+        Some(root) if hides_defaults => {
+            let mut inputs = InputVariables::clone(&stack.input_variables);
+            // A default that the state confirms applies to both versions.
+            (inputs.used_defaults).clone_from(&new.input_variables.used_defaults);
+            Cow::Owned(inputs.without_defaults(root))
+        }
         _ => Cow::Borrowed(&*stack.input_variables),
     });
     if old.unit != new.unit {

@@ -5,6 +5,7 @@
 //! Wherever their digests differ, something was edited, even if only indirectly through a variable
 //! or a local.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 
@@ -81,28 +82,6 @@ impl<'a> StackVersion<'a> {
         })
     }
 
-    pub(super) fn list_resources(&self) -> BTreeMap<Address, Declared> {
-        let mut resources = BTreeMap::new();
-        let evaluation = self.evaluation();
-        for (node, called) in evaluation.tree.nodes().iter_enumerated() {
-            let modules = evaluation.module_instances(node);
-            for (position, block) in called.module.resources().iter().enumerate() {
-                if !matches!(block.base().resource(), Some((Mode::Managed, ..))) {
-                    continue;
-                }
-                for instance in evaluation.list_instances(node, &modules, block) {
-                    let declared = Declared {
-                        block: ResourceId::new(node, position),
-                        is_placeholder: matches!(instance, Instance::Any(..)),
-                    };
-                    let (Instance::Known(address) | Instance::Any(address, _)) = instance;
-                    resources.insert(address, declared);
-                }
-            }
-        }
-        resources
-    }
-
     pub(super) fn instance(&self, address: &Address, id: ResourceId) -> BlockInstance<'a> {
         let evaluation = self.evaluation();
         let instance = evaluation.instance_at(address, evaluation.stack.resource(id));
@@ -163,7 +142,7 @@ impl<'a> StackVersion<'a> {
                     let call = self.any_instance(id, block);
                     let address = module_address(evaluation.stack, id, Some(name)).to_string();
                     let digest = is_reached(id, &address).then(|| CallDigest {
-                        arguments: hash(self.digester.digest_block(&call)),
+                        arguments: self.digester.digest_block(&call),
                         repetition: self.digest_instances(&call),
                         instances: self.list_call_instances(id, block),
                     });
@@ -289,6 +268,31 @@ impl<'a> StackVersion<'a> {
     }
 }
 
+/// Lists the managed resource instances of the types that satisfy `is_wanted`.
+pub(super) fn list_resources(
+    evaluation: &Evaluation,
+    is_wanted: impl Fn(&str) -> bool,
+) -> BTreeMap<Address, Declared> {
+    let mut resources = BTreeMap::new();
+    for (node, called) in evaluation.tree.nodes().iter_enumerated() {
+        let modules = LazyCell::new(|| evaluation.module_instances(node));
+        for (position, block) in called.module.resources().iter().enumerate() {
+            if !matches!(block.base().resource(), Some((Mode::Managed, it, _)) if is_wanted(it)) {
+                continue;
+            }
+            for instance in evaluation.list_instances(node, &modules, block) {
+                let declared = Declared {
+                    block: ResourceId::new(node, position),
+                    is_placeholder: matches!(instance, Instance::Any(..)),
+                };
+                let (Instance::Known(address) | Instance::Any(address, _)) = instance;
+                resources.insert(address, declared);
+            }
+        }
+    }
+    resources
+}
+
 pub(super) fn index_rows(stack: &Stack) -> BTreeMap<&Address, RowId> {
     let rows = stack.rows.unpack_all().iter_enumerated();
     // Iterate in reverse so that the current object, which is listed before its deposed ones, takes
@@ -301,10 +305,10 @@ pub(super) fn index_rows(stack: &Stack) -> BTreeMap<&Address, RowId> {
 /// Summarizes a call to a module that wasn't read, so that edits to the call can be detected.
 #[derive(PartialEq, Eq)]
 pub(super) struct CallDigest {
-    arguments: u64,
+    pub(super) arguments: ArgumentDigests,
     repetition: Option<u64>,
     /// A hash of each instance's address, if all of them are known.
-    instances: Option<BTreeSet<u64>>,
+    pub(super) instances: Option<BTreeSet<u64>>,
 }
 
 impl CallDigest {

@@ -11,7 +11,7 @@
 //! ```
 //!
 //! Without a value for `env`, the name is unknown in both stacks, yet it probably refers to the
-//! same object. A *guess* evaluates both names to `shop-var-env-var`. A match proves nothing: it
+//! same object. A *guess* evaluates both names to `shop-env-var-env`. A match proves nothing: it
 //! only shows that one stack may depend on the other.
 
 use std::cell::OnceCell;
@@ -29,8 +29,11 @@ use super::{Evaluation, Evaluations, InstanceId};
 /// The placeholder for an unknown region, formatted like a real one.
 const ANY_REGION: &str = "us-any-9";
 
-/// The word on either side of a variable's name in its placeholder.
-const VARIABLE_MARK: &str = "var";
+/// Builds the placeholder for a root variable. Its name comes first, so that a shortened one such as
+/// `substr(var.env, 0, 3)` still differs between variables.
+fn name_placeholder(variable: &str) -> [&str; 5] {
+    [variable, "-", "var", "-", variable]
+}
 
 /// The evaluations of a stack that guess unknown inputs, starting with the one that assumes the
 /// least.
@@ -107,7 +110,7 @@ impl Evaluation<'_> {
         if self.guess != Some(Guess::EqualInputs) {
             return None;
         }
-        let text = Value::text(&[VARIABLE_MARK, name, VARIABLE_MARK].join("-"));
+        let text = Value::text(&name_placeholder(name).concat());
         match variable.type_constraint() {
             Some(constraint) => {
                 let value = constraint.apply(&text, self.budget());
@@ -134,8 +137,8 @@ impl Evaluation<'_> {
         let mut inputs = String::new();
         let variables = self.tree.root_module().variables.names();
         let placeholders = variables
-            .map(|name| [VARIABLE_MARK, name, VARIABLE_MARK])
-            .chain([ANY_ACCOUNT, ANY_REGION].map(|it| ["", it, ""]));
+            .map(name_placeholder)
+            .chain([ANY_ACCOUNT, ANY_REGION].map(|it| [it, "", "", "", ""]));
         let mut placeholder = String::new();
         for parts in placeholders {
             placeholder.clear();

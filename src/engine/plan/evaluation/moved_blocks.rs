@@ -37,6 +37,7 @@ pub(crate) struct Moves<'a> {
 }
 
 /// A `moved` block, along with the names of the module calls that lead to it.
+#[derive(PartialEq, Eq, Hash)]
 struct MoveBlock {
     module: Vec<Box<str>>,
     moved: MovedBlock,
@@ -44,20 +45,22 @@ struct MoveBlock {
 
 impl<'a> Moves<'a> {
     pub(crate) fn new(tree: &'a ModuleTree, stack: &'a StackContext) -> Self {
-        let mut unsorted = Vec::new();
-        for (node, it) in tree.nodes().iter_enumerated() {
-            let moved = it
-                .module
-                .refactorings
-                .iter()
-                .filter(|block| block.block().keyword == "moved");
-            unsorted.extend(moved.filter_map(|block| {
-                Some(MoveBlock {
-                    module: tree.call_path(node),
-                    moved: MovedBlock::from_block(block)?,
-                })
-            }));
-        }
+        Self::from_blocks(tree, stack, list_blocks(tree).collect())
+    }
+
+    /// Leaves out the blocks that `older` has too, because applying it has already moved their
+    /// objects.
+    pub(crate) fn since(older: &ModuleTree, tree: &'a ModuleTree, stack: &'a StackContext) -> Self {
+        let applied: HashSet<_> = list_blocks(older).collect();
+        let added = list_blocks(tree).filter(|it| !applied.contains(it));
+        Self::from_blocks(tree, stack, added.collect())
+    }
+
+    fn from_blocks(
+        tree: &'a ModuleTree,
+        stack: &'a StackContext,
+        unsorted: Vec<MoveBlock>,
+    ) -> Self {
         let blocks = sort_by_dependency(unsorted);
         Self {
             tree,
@@ -162,6 +165,19 @@ impl<'a> Moves<'a> {
         moved
     }
 
+    /// Whether a `moved` block may move some instance of the resource at `address`, whichever keys
+    /// it and its module calls have.
+    pub(crate) fn may_move(&self, address: &Address) -> bool {
+        let calls = address.module.steps().iter().map(|(name, _)| &**name);
+        let names: Vec<_> = calls.chain([&*address.name]).collect();
+        self.blocks_of_resource(address).any(|block| {
+            let [from, _] = block.moved.index_steps(&block.module);
+            let resource = block.moved.from.instance_address(&ModulePath::default());
+            from.iter().zip(&names).all(|(step, name)| step.0 == *name)
+                && resource.is_none_or(|it| it.resource_type == address.resource_type)
+        })
+    }
+
     /// The `moved` blocks that may refer to any instance of the resource at `address`.
     fn blocks_of_resource(&self, address: &Address) -> impl Iterator<Item = &MoveBlock> {
         let modules = address
@@ -198,6 +214,19 @@ impl<'a> Moves<'a> {
             ..address.clone()
         })
     }
+}
+
+fn list_blocks(tree: &ModuleTree) -> impl Iterator<Item = MoveBlock> {
+    tree.nodes().iter_enumerated().flat_map(move |(node, it)| {
+        let blocks = it.module.refactorings.iter();
+        let moved = blocks.filter(|block| block.block().keyword == "moved");
+        moved.filter_map(move |block| {
+            Some(MoveBlock {
+                module: tree.call_path(node),
+                moved: MovedBlock::from_block(block)?,
+            })
+        })
+    })
 }
 
 /// Returns the new key of an instance whose block gained or lost `count`, or `None` if the key

@@ -90,11 +90,14 @@ impl<'a> Evaluation<'a> {
     /// Whether we have `ProviderRules` for a resource's provider, even if its configuration is
     /// unknown.
     pub(crate) fn has_provider_rules(&self, resource: &BlockInstance) -> bool {
+        self.find_provider_rules(resource) == Some(true)
+    }
+
+    /// Like [`Self::has_provider_rules`], but returns `None` if the provider's source is unknown.
+    pub(crate) fn find_provider_rules(&self, resource: &BlockInstance) -> Option<bool> {
         let module = &self.tree.nodes()[self.module_node(resource.module_instance)].module;
-        let source = self
-            .provider_of(resource)
-            .and_then(|provider| module.provider_source(&provider.name));
-        source.is_some_and(|source| ProviderRules::in_any_registry(&source).is_some())
+        let source = module.provider_source(&self.provider_of(resource)?.name)?;
+        Some(ProviderRules::in_any_registry(&source).is_some())
     }
 
     /// Returns the provider configuration for a resource address. If no block declares the address,

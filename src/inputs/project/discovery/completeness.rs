@@ -28,6 +28,8 @@ pub struct Completeness {
     /// Whether the user has set a scope (such as an account) for this particular stack, which shows
     /// that it's really deployed.
     has_own_scope: bool,
+    /// Whether a `stack` block in the settings confirms that the stack is applied.
+    pub(crate) is_confirmed: bool,
     /// Whether the stack looks like an example, test or reusable module, or is excluded by
     /// Terragrunt.
     is_sample: bool,
@@ -105,6 +107,7 @@ impl Completeness {
             inputs: inputs.into(),
             state: find_rows_gap(stack, backend, files).into(),
             has_own_scope,
+            is_confirmed: is_confirmed_by_settings(stack, settings),
             is_sample: (is_excluded(stack) || has_sample_path(stack))
                 && !is_confirmed_by_settings(stack, settings),
             has_only_shared_file: has_only_shared_file(stack)
@@ -123,6 +126,12 @@ impl Completeness {
     /// unknown. In that case no default can be trusted, not even in a tag.
     pub fn lacks_var_files(self) -> bool {
         self.inputs == Extent::Partial(InputsGap::MissingVarFiles)
+    }
+
+    /// Whether something suggests that a caller or pipeline passes values that we can't see. Merely
+    /// having several environments doesn't.
+    pub fn receives_unseen_values(self) -> bool {
+        self.inputs.is_partial() && self.inputs != Extent::Partial(InputsGap::Environment)
     }
 
     /// Whether there's evidence that the stack creates real objects: state, a remote backend or a

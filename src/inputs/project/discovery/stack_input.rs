@@ -123,6 +123,15 @@ impl StackInput {
         self.plan.is_some() || self.local_state().is_some() || self.is_never_applied()
     }
 
+    /// Whether the stack is deployed, or a lock file or `stack` block suggests that a platform
+    /// supplies its backend. That is enough to warn about a loss, but not about a duplicate.
+    pub fn is_applied_somewhere(&self) -> bool {
+        self.completeness.is_deployed()
+            || self.completeness.is_confirmed
+            || !self.unreadable.is_empty()
+            || !locked_providers(&self.directory, &self.overlay).is_empty()
+    }
+
     /// Whether the stack's state has to be fetched, because it isn't a file in the workspace. This
     /// includes a Terragrunt unit whose local state lives in Terragrunt's cache.
     pub fn has_remote_state(&self) -> bool {

@@ -546,21 +546,22 @@ fn deleted_namespace_only_affects_the_cluster_of_its_provider_alias() {
 }
 
 #[test]
-fn deleting_one_copy_of_a_duplicate_passes_if_aws_would_have_refused_to_create_both() {
+fn deleting_one_copy_of_a_duplicate_that_aws_would_have_refused_only_fails_if_it_holds_data() {
     let policy = r#"resource "aws_iam_policy" "x" { name = "shop-logs" }"#;
     let secret = r#"resource "aws_secretsmanager_secret" "x" { name = "shop-logs" }"#;
     let bucket = format!(
         r#"{BUCKET}resource "aws_s3_bucket_policy" "p" {{ bucket = aws_s3_bucket.logs.id }}"#
     );
-    // Creating any of these fails if the name is taken, so the stacks can't both manage the object,
-    // and `b` may delete or rename its copy.
-    for block in [policy, secret, &bucket] {
+    // Creating any of these fails if the name is taken, so the stacks can't both manage the object.
+    // Deleting or renaming the copy in `b` therefore can't hurt `a`, but `b` may have the data.
+    for (block, exit_code) in [(policy, 0), (secret, 1), (&bucket, 1)] {
         let repository = Repository::new(&[("a", block), ("b", block)]);
         for resolved in ["", &block.replace("shop-logs", "b-logs")] {
             repository.write("b/main.tf", resolved);
-            let checked = repository.run("check --since=HEAD");
+            let checked = repository.run("check --since=HEAD --exclude=data-loss");
             assert_eq!(checked.code, Some(0), "{checked:?}");
             assert!(checked.out.contains("only the first apply"), "{checked:?}");
+            assert_eq!(repository.run("check --since=HEAD").code, Some(exit_code));
         }
     }
 }

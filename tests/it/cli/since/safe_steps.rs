@@ -176,16 +176,15 @@ fn state_that_predates_a_committed_moved_block_is_treated_as_stale() {
 }
 
 #[test]
-fn deleting_a_bucket_missing_from_cached_state_may_be_unsafe_only_if_that_state_is_stale() {
+fn deleting_a_bucket_missing_from_cached_state_fails_only_if_that_state_is_stale() {
     let repository = Repository::new(&[("a", BUCKET)]);
     repository.import_state("a", &[]);
     repository.write("a/main.tf", "\n");
-    let warns = || format!("{:?}", repository.run("check --since HEAD")).contains("may be unsafe");
     // A recent state without the bucket shows that the bucket was never created.
-    assert!(!warns());
+    assert_eq!(repository.findings("--since=HEAD"), NOTHING);
     // An older one doesn't, since the bucket may have been created later.
     backdate_state(&repository, "a");
-    assert!(warns());
+    assert_eq!(repository.findings("--since=HEAD"), ["warning data-loss a"]);
 }
 
 #[test]

@@ -106,24 +106,21 @@ fn report_names_unchecked_deletions_and_replacements_but_only_counts_other_unche
     // Returns the report's indented list of unchecked edits, with each line cut off at its stack.
     let list = || {
         let report = repository.run("check --since=HEAD").out;
-        let (_, list) = report.split_once("other stacks:\n").expect(&report);
+        let (_, list) = report.split_once("Not checked:\n").expect(&report);
         let lines = list.lines().map_while(|line| line.strip_prefix("  "));
         Vec::from_iter(lines.map(|line| line.split(" in `a`").next().unwrap().to_owned()))
     };
-    let mut lines = list();
-    // The two definite deletions come first, in either order.
-    lines[..2].sort();
+    // The deleted call has a note of its own.
     assert_eq!(
-        lines,
+        list(),
         [
             "deletes `aws_sqs_queue.z`",
-            "deletes `module.gone`",
             "may delete `module.counted`",
             "may replace `aws_sqs_queue.y`",
         ]
     );
     let report = repository.run("check --since=HEAD").out;
-    assert!(report.contains(" 9 edits not checked.\n"), "{report}");
+    assert!(report.contains(" 8 edits not checked.\n"), "{report}");
 
     repository.write(
         "a/main.tf",
@@ -316,7 +313,7 @@ fn deleted_stack_comes_first_in_the_list_of_unchecked_edits() {
     repository.delete_directory("c");
     let report = repository.run("check --since=HEAD").out;
     assert!(
-        report.contains("other stacks:\n  deletes stack `c`"),
+        report.contains("Not checked:\n  deletes stack `c`"),
         "{report}"
     );
     assert!(report.contains("2 edits not checked"), "{report}");
@@ -406,19 +403,15 @@ fn only_edits_that_could_not_be_checked_are_listed() {
             "(module not downloaded in stack `b`, which may use the same object): \
              deletes `aws_sns_topic.sales` in stack `a`",
         ),
-        // The module's input changes, or its call is deleted.
+        // The module's input changes.
         (
             "b/main.tf",
             "one",
             "two",
             "(module not downloaded): changes `module.m` in stack `b`",
         ),
-        (
-            "b/main.tf",
-            CALL,
-            "",
-            "(module not downloaded): deletes `module.m` in stack `b`",
-        ),
+        // Deleting its call is reported as `unchecked-module` instead.
+        ("b/main.tf", CALL, "", ""),
     ] {
         repository.edit(file, old, new);
         assert_eq!(list_unchecked(&repository).concat(), expected, "{new}");
@@ -533,7 +526,7 @@ fn edit_to_a_block_with_an_unknown_for_each_is_listed_as_not_checked() {
     repository.edit("a/main.tf", "shop-logs", "shop-audit");
     assert_eq!(
         list_unchecked(&repository),
-        ["(unknown value): may replace `aws_s3_bucket.logs` in stack `a`, losing its data"]
+        ["(unknown value): may delete `aws_s3_bucket.logs` in stack `a`, losing its data"]
     );
 }
 
@@ -602,7 +595,7 @@ fn changed_provider_region_is_listed_as_not_checked_until_it_is_committed() {
 
 #[test]
 fn removed_block_without_lifecycle_is_reported_as_possibly_destroying() {
-    let repository = with_applied_reader();
+    let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC_LOOKUP)]);
     // Terraform destroys the topic but OpenTofu keeps it, and nothing shows which one is in use.
     repository.write(
         "a/main.tf",
@@ -614,7 +607,7 @@ fn removed_block_without_lifecycle_is_reported_as_possibly_destroying() {
     );
     let report = repository.run("check --since=HEAD").out;
     assert!(
-        report.contains("stack `a` may destroy `aws_sns_topic.sales`"),
+        report.contains("may delete `aws_sns_topic.sales`"),
         "{report}"
     );
 }
@@ -658,8 +651,8 @@ fn edit_is_listed_as_not_checked_only_if_it_can_change_an_unknown_bucket_name_or
         ("[var.env].name", "[var.other].name", bucket),
         ("upper(", "lower(", bucket),
         ("upper(var.other)", "upper(var.env)", bucket),
-        // The resource is renamed without a `moved` block.
-        ("\"b\"", "\"c\"", bucket),
+        // The resource is renamed without a `moved` block, and its old address gets a warning.
+        ("\"b\"", "\"c\"", Some("aws_s3_bucket.c")),
         // This may change the module's instances.
         (
             r#"!= "test""#,

@@ -53,7 +53,7 @@ pub(super) enum Evidence {
     Plan,
     /// The object was there in the base revision, and no plan is left to show its loss.
     Base,
-    /// The block can't be planned, but the edit plainly deletes it or changes the name.
+    /// The block or its stack can't be planned, but the edit plainly deletes it or changes the name.
     Code,
     /// The block can't be planned, and may keep the name.
     Unclear,
@@ -113,9 +113,11 @@ fn list_in_edited<'a>(
 ) -> Vec<EndedObject<'a>> {
     let stacks = Versions { old, new };
     let has_state = new.local_state().is_some() && old.has_same_state(new);
-    if !has_state && (new.state.is_some() || !older.lacks_state(stacks)) {
+    let is_applied = |it: &LazyStack| it.completeness.is_deployed() && !it.is_never_applied();
+    if !has_state && (new.state.is_some() || !is_applied(old) || !is_applied(new)) {
         return Vec::new();
     }
+    let is_assumed = older.lacks_state(stacks);
     let lost = LazyCell::new(|| older.find_effect(stacks).lost);
     // In a partly read unit, a plan can't tell that a block is gone.
     let is_partly_read = new.unit.as_ref().is_some_and(|it| it.gap.is_some());
@@ -134,7 +136,8 @@ fn list_in_edited<'a>(
             (true, false, true) => (ObjectChange::Gone, Evidence::Base),
             (true, false, false) => return None,
             (true, true, true) => (removal().unwrap_or(leaving), Evidence::Plan),
-            (false, _, true) => (leaving, Evidence::AssumedPlan),
+            (false, _, true) if is_assumed => (leaving, Evidence::AssumedPlan),
+            (false, _, true) => (removal().unwrap_or(leaving), Evidence::Code),
             // A `removed` block or `ignore_changes` keeps the name, for example.
             _ if resource.as_ref().is_some_and(is_planned) => return None,
             _ => removal().map_or((leaving, Evidence::Unclear), |it| (it, Evidence::Code)),

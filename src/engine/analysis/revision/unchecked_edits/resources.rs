@@ -12,12 +12,13 @@ use gantrycd_identity::search::SearchType;
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{ResourceType, TagScheme};
 use gantrycd_inputs::project::RowId;
-use gantrycd_plan::causes::{CollisionRisk, ResourceEdit};
+use gantrycd_plan::causes::{CollisionRisk, LossCause, ResourceEdit};
 use gantrycd_plan::predict::is_plain_name;
 use gantrycd_plan::{Action, GapReason, Stack};
 
 use super::{EditAudit, EditEffect, EditObstacle};
 use crate::harm::uses::row_coverage;
+use crate::revision::code_losses::code_losses;
 use crate::snapshot::Snapshot;
 
 impl EditAudit<'_> {
@@ -162,23 +163,34 @@ impl EditAudit<'_> {
 }
 
 /// Classifies an edit to a resource.
-pub(super) fn find_effect(stack: &Stack, edit: &ResourceEdit) -> EditEffect {
-    let is_declared = || {
-        let tree = stack.tree.as_deref();
-        tree.is_some_and(|it| it.find_resource(&edit.address).is_some())
-    };
-    let possible_replacement = if ResourceType::find(&edit.address.resource_type).is_irreplaceable()
-    {
-        EditEffect::MayLoseData
-    } else {
-        EditEffect::MayReplace
-    };
-    match edit.action {
-        Action::Destroy if is_declared() => EditEffect::DeletesInstances,
-        Action::Unknown if edit.block.is_some() && !edit.arguments.is_empty() => {
-            possible_replacement
+pub(super) fn find_effect(snapshot: &Snapshot, stack: &Stack, edit: &ResourceEdit) -> EditEffect {
+    let tree = stack.tree.as_deref();
+    let is_declared = || tree.is_some_and(|it| it.find_resource(&edit.address).is_some());
+    let holds_data = ResourceType::find(&edit.address.resource_type).is_irreplaceable();
+    let mut losses = code_losses(snapshot).get(&stack.id).into_iter().flatten();
+    let loss = losses.find(|it| [&it.address, &it.new_address].contains(&&edit.address));
+    let action = match loss.map(|it| &it.cause) {
+        Some(LossCause::Replaced(_)) => Action::Replace,
+        Some(_) => Action::Destroy,
+        // Without a row, only the comparison of the code could have been certain.
+        None if holds_data && edit.row.is_none() && is_declared() && edit.block.is_none() => {
+            Action::Unknown
         }
-        Action::Update if !list_replacement_causes(edit).is_empty() => possible_replacement,
+        None => edit.action,
+    };
+    let causes = list_replacement_causes(edit);
+    let is_selector = |name: &str| ["count", "for_each"].contains(&name);
+    let may_replace = match action {
+        Action::Unknown if causes.is_empty() => edit.block.is_some() && !edit.arguments.is_empty(),
+        Action::Unknown | Action::Update => causes.iter().any(|it| !is_selector(it)),
+        _ => false,
+    };
+    match action {
+        _ if may_replace && holds_data => EditEffect::MayLoseData,
+        _ if may_replace => EditEffect::MayReplace,
+        Action::Unknown | Action::Keep if holds_data => EditEffect::MayDeleteData,
+        Action::Unknown if is_declared() => EditEffect::MayChangeInstances,
+        Action::Destroy if is_declared() => EditEffect::DeletesInstances,
         action => action.into(),
     }
 }

@@ -1,7 +1,8 @@
-//! A module's `source` or `version` changed, but the old or new version hasn't been downloaded.
+//! A module call was deleted or has a new `source` or `version`, but the module hasn't been
+//! downloaded.
 //!
-//! An upgrade can destroy an object that another stack depends on. The editor and `check --since`
-//! need both versions to detect that.
+//! Either edit can destroy data, or an object that another stack depends on. The editor and
+//! `check --since` need the module's old and new versions to detect that.
 //!
 //! # Example
 //!
@@ -34,14 +35,20 @@
 
 use std::collections::BTreeMap;
 
-use gantrycd_analysis::{OlderSnapshot, Snapshot, list_edits, locate_edit};
+use gantrycd_analysis::{
+    OlderSnapshot, Snapshot, has_current_state, list_edits, locate_deletion, locate_edit,
+};
 use gantrycd_base::cache::Digest;
+use gantrycd_base::text::quote;
+use gantrycd_identity::{Address, ModulePath};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::{StackInput, is_editable};
 use gantrycd_inputs::terragrunt::Unit;
 use gantrycd_language::eval::Location;
-use gantrycd_plan::GapReason;
+use gantrycd_plan::causes::may_be_kept;
+use gantrycd_plan::{GapReason, LazyStack};
 
+use crate::model::causes::DeletedBlock;
 use crate::model::{Check, CheckScope, Command, Finding, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
@@ -71,7 +78,7 @@ enum Caller<'a> {
     Unit(&'a Unit),
 }
 
-/// Reports module calls whose `source` or `version` changed, if the old or new module hasn't been
+/// Reports module calls that are deleted or get another `source` or `version`, if a module hasn't been
 /// downloaded. Each edited line gets one finding, no matter how many stacks use it.
 pub(crate) fn find_unchecked_modules(older: &OlderSnapshot, snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = BTreeMap::new();
@@ -83,11 +90,15 @@ pub(crate) fn find_unchecked_modules(older: &OlderSnapshot, snapshot: &Snapshot)
             && let Some(base) = snapshot.base_of(id)
         {
             let old_calls = list_calls(old_stack);
-            for (path, new) in list_calls(new_stack) {
-                if let Some(old) = old_calls.get(&path)
-                    && let Some(finding) = check_call(snapshot, base, old, &new)
-                {
-                    let key = (finding.location.path.clone(), finding.location.span);
+            let new_calls = list_calls(new_stack);
+            for (path, old) in &old_calls {
+                let finding = match new_calls.get(path) {
+                    Some(new) => check_call(snapshot, base, old, new),
+                    None if old.needs_download => check_deletion(snapshot, base, new_stack, path),
+                    None => None,
+                };
+                if let Some(finding) = finding {
+                    let key = (finding.location.clone(), finding.address.clone());
                     let parties = &mut findings.entry(key).or_insert(finding).parties;
                     parties.push(id.into());
                     parties.dedup();
@@ -123,6 +134,39 @@ fn check_call(snapshot: &Snapshot, base: &str, old: &Call, new: &Call) -> Option
         .with_help(Command::download(["--since", base]));
     // One download resolves all of them, so a report shows them as one problem.
     finding.problem_id = Some(Digest::new((CHECK.code, base)));
+    Some(finding)
+}
+
+/// Reports a deleted call to a module that we couldn't read, unless the state shows what it contains
+/// or a `moved` or `removed` block may keep its objects.
+fn check_deletion(
+    snapshot: &Snapshot,
+    base: &str,
+    stack: &LazyStack,
+    calls: &[Box<str>],
+) -> Option<Finding> {
+    let module: ModulePath = calls.iter().map(|name| ((&**name).into(), None)).collect();
+    // Any address inside a module call shows whether a block covers the whole call.
+    let inside = Address::parse(&format!("{module}.any.any"))?;
+    let deleted = DeletedBlock::find(stack, &inside).filter(|it| &*it.header[0] == "module")?;
+    if stack.plan.is_some()
+        || has_current_state(snapshot, stack)
+        || !stack.completeness.predicts_identities()
+        || may_be_kept(&stack.evaluation_context(), &inside)
+    {
+        return None;
+    }
+    let line = locate_deletion(snapshot, &deleted.directory, &deleted.header)?;
+    let location = Some(line).filter(|it| snapshot.file(&it.path).is_some());
+    let mut finding = CHECK
+        .finding(
+            location.or_else(|| Some(snapshot.written_location(stack.location()?)))?,
+            "This module's deletion isn't checked, so data may be lost",
+        )
+        .with_label(format!("{} hasn't been downloaded", quote(&module)))
+        .with_help(Command::download(["--since", base]));
+    finding.address = Some(module.to_string());
+    finding.problem_id = Some(Digest::new((CHECK.code, base, "deleted")));
     Some(finding)
 }
 

@@ -1,7 +1,9 @@
 //! The next apply destroys an object that holds data.
 //!
 //! A replacement table or bucket starts empty, and a replacement key can't decrypt existing data.
-//! This matters even with only one stack.
+//! This matters even with only one stack. The editor and `check --since` also report a loss that
+//! [depends on an unknown value](../reference/since.md#when-a-loss-is-in-doubt), and say what they
+//! assume.
 //!
 //! If you intend the loss, [accept it with a comment](../guide/reports.md#accept-a-loss). Losing
 //! something that is easier to replace, such as a queue's messages or an IP address, is only a note
@@ -33,14 +35,17 @@
 //! }
 //! ```
 
+mod in_code;
+
 use std::collections::BTreeSet;
 
-use gantrycd_analysis::{Snapshot, list_named_moves};
+use gantrycd_analysis::{Snapshot, ValueEffect, ValueHarm, ValueSource, stack_moves, value_harms};
 use gantrycd_base::cache::{Digest, DigestBuilder};
-use gantrycd_base::text::with_article;
+use gantrycd_base::text::{quote, with_article};
 use gantrycd_claims::RowRef;
-use gantrycd_identity::ResourceType;
+use gantrycd_identity::{ResourceType, output_address};
 use gantrycd_inputs::project::RowId;
+use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, LazyStack, object_noun};
 use rayon::prelude::*;
 
@@ -52,6 +57,7 @@ use crate::fixes::UnsoundState;
 use crate::fixes::forget_fix::can_write_blocks_to;
 use crate::fixes::keep_fix::keep_fix;
 use crate::model::causes::ChangingParty;
+use crate::model::steps::Investigate;
 use crate::model::{Check, CheckScope, Finding, NoteVisibility, Severity, codes, no_fixes};
 use crate::remedies::kept_object::{
     advise_on_loss, advise_on_replacement, may_be_renamed, offer_to_keep,
@@ -66,26 +72,37 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let moving = list_named_moves(snapshot);
+    let moves = stack_moves(snapshot).iter();
+    let accepted = moves.flat_map(|it| it.accepted.iter().map(|object| it.old_row(object)));
+    let accepted = accepted.collect();
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
     let losing = stacks.filter(|stack| stack.outline.loses_data);
-    losing
-        .flat_map_iter(|stack| check_stack(snapshot, stack, &moving))
-        .collect()
+    let mut findings: Vec<_> = losing
+        .flat_map_iter(|stack| check_stack(snapshot, stack, &accepted))
+        .collect();
+    let downstream = value_harms(snapshot).found.iter();
+    let downstream = downstream.filter_map(|harm| finding_downstream(snapshot, harm));
+    let unplanned = in_code::check(snapshot).into_iter().chain(downstream);
+    findings.extend(unplanned.map(|it| offer_acceptance(snapshot, it)));
+    findings
 }
 
-/// Reports the resource instances in one stack that lose data, except for those that are `moving`
-/// to another stack.
+/// Reports the resource instances in one stack that lose data, except for those whose move to
+/// another stack is `accepted` with a comment.
 ///
 /// The result is cached. A pending change can replace objects in every stack, and we don't want to
 /// plan the unchanged ones again on each run.
-fn check_stack(snapshot: &Snapshot, stack: &LazyStack, moving: &BTreeSet<RowRef>) -> Vec<Finding> {
+fn check_stack(
+    snapshot: &Snapshot,
+    stack: &LazyStack,
+    accepted: &BTreeSet<RowRef>,
+) -> Vec<Finding> {
     let to_row = |row| RowRef {
         stack: stack.id,
         row,
     };
-    let own_rows = moving.range(to_row(RowId::new(0))..);
-    let moving: Vec<_> = own_rows.take_while(|row| row.stack == stack.id).collect();
+    let own_rows = accepted.range(to_row(RowId::new(0))..);
+    let accepted: Vec<_> = own_rows.take_while(|row| row.stack == stack.id).collect();
     let find = || {
         let snapshot = &snapshot.with_temporary(stack.id);
         let rows = snapshot
@@ -93,14 +110,14 @@ fn check_stack(snapshot: &Snapshot, stack: &LazyStack, moving: &BTreeSet<RowRef>
             .plan(stack.id)
             .rows_that_lose_data()
             .map(to_row);
-        let rows = rows.filter(|row| moving.binary_search(&row).is_err());
+        let rows = rows.filter(|row| accepted.binary_search(&row).is_err());
         rows.filter_map(|row| finding(snapshot, row))
             .collect::<Vec<_>>()
     };
     let Some(surroundings) = digest_external_inputs(snapshot, stack) else {
         return find();
     };
-    snapshot.query((CHECK.code, surroundings, &moving), stack, find)
+    snapshot.query((CHECK.code, surroundings, &accepted), stack, find)
 }
 
 /// Hashes the facts outside a stack that determine where its findings are shown and whether a fix
@@ -126,11 +143,10 @@ fn digest_external_inputs(snapshot: &Snapshot, stack: &LazyStack) -> Option<Dige
     Some(builder.build())
 }
 
-fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
-    let resource_type = &snapshot.address(row).resource_type;
+/// Creates a finding that says what is lost, but not yet which resource loses it or why.
+fn start_finding(location: Location, resource_type: &str, is_replaced: bool) -> Finding {
     let known = ResourceType::find(resource_type);
     let noun = object_noun(resource_type);
-    let is_replaced = snapshot.row(row).change.action == Action::Replace;
     let verb = if is_replaced { "replaces" } else { "destroys" };
     let (result, note) = if known.is_key {
         (
@@ -148,6 +164,19 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
             },
         )
     };
+    let title = format!("The next apply {verb} {}{result}", with_article(noun));
+    let finding = CHECK
+        .finding(location, title)
+        .with_notes_for(NoteVisibility::ProblemSummaries, [note]);
+    if known.is_irreplaceable() {
+        finding
+    } else {
+        finding.with_severity(Severity::Information)
+    }
+}
+
+fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
+    let is_replaced = snapshot.row(row).change.action == Action::Replace;
     let fix = keep_fix(snapshot, row);
     let step = if is_replaced || fix.is_none() && may_be_renamed(snapshot, row) {
         advise_on_replacement(snapshot, row, Vec::new())
@@ -157,13 +186,8 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
     let location = snapshot
         .change_location(row)
         .or_else(|| snapshot.state_location(row))?;
-    let mut finding = CHECK
-        .finding(
-            location,
-            format!("The next apply {verb} {}{result}", with_article(noun)),
-        )
+    let mut finding = start_finding(location, &snapshot.address(row).resource_type, is_replaced)
         .with_label(describe_change(snapshot, row))
-        .with_notes_for(NoteVisibility::ProblemSummaries, [note])
         .with_step(step)
         .with_row(snapshot, row);
     finding.causes.changing_parties = vec![ChangingParty {
@@ -171,15 +195,42 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
         title: None,
     }];
     finding.other_evidence_stacks = vec![row.stack];
-    if !known.is_irreplaceable() {
-        finding = finding.with_severity(Severity::Information);
-    }
     if fix.is_some() {
         finding = offer_to_keep(snapshot, finding, [row]);
     }
     add_cause_sites(snapshot, &mut finding);
+    Some(offer_acceptance(snapshot, finding))
+}
+
+/// Reports an object that is lost once another stack has applied a new output or parameter value.
+fn finding_downstream(snapshot: &Snapshot, harm: &ValueHarm) -> Option<Finding> {
+    let ValueEffect::Removes { row, is_dropped } = harm.effect else {
+        return None;
+    };
+    let address = snapshot.address(row);
+    if !ResourceType::find(&address.resource_type).has_content() {
+        return None;
+    }
+    let (owner, value) = match &harm.source {
+        ValueSource::Output(it) => (it.owner, output_address(&it.name)),
+        ValueSource::Parameter(it) => (it.stack, snapshot.address(*it).to_string()),
+    };
+    let location = snapshot.target_location(row)?;
+    let mut finding = start_finding(location, &address.resource_type, !is_dropped)
+        .with_label(format!(
+            "{} depends on {}, which changes in {owner}",
+            quote(address),
+            quote(value)
+        ))
+        .with_step(Investigate::Plan(vec![row.stack]))
+        .with_row(snapshot, row);
+    finding.other_evidence_stacks = vec![row.stack, owner];
+    Some(finding)
+}
+
+fn offer_acceptance(snapshot: &Snapshot, mut finding: Finding) -> Finding {
     let acceptance = Acceptance::find(snapshot, &[Anchor::own(&finding)]);
     let note = acceptance.map(|it| it.describe(snapshot, None));
     finding.text.set_acceptance(note);
-    Some(finding)
+    finding
 }
