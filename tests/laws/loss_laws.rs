@@ -1,6 +1,7 @@
 //! Tests the invariants behind the promise that a passing check means no known loss:
 //!
-//! - `loss`: an edit that is predicted to destroy data or a key fails `check --since`.
+//! - `loss`: an edit that destroys data or a key according to the state fails `check --since`,
+//!   whatever else is in doubt.
 //! - `accept`: the comments that a report asks for accept the loss, even after they are merged.
 //! - `old-allow`: comments that the base revision already has never hide a new destructive finding.
 //!
@@ -10,13 +11,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
-use gantrycd_analysis::is_removed_in_base;
+use gantrycd_analysis::{Snapshot, is_removed_in_base};
 use gantrycd_base::files::FileVersion;
 use gantrycd_checks::{self as checks, Finding, ReportProblems, Severity};
 use gantrycd_claims::RowRef;
 use gantrycd_identity::ResourceType;
 
 use super::case_run::{CaseRun, Setup};
+use super::doubts::{Doubt, Loss};
 use super::edit::{Edit, ReviewedEdit};
 use super::editor_view::list_problems;
 use super::law::{Violations, combine_attempts};
@@ -25,28 +27,60 @@ use super::verdict::list_missing;
 const OLD_COMMENT: &str = "# gantrycd-ls: allow data-loss, breaks-reader, destroys-parent, \
     exclusive-list, unfinished-move, abandoned-state\n";
 
-pub fn predicted_loss_of_data_fails_the_check(case: &CaseRun) -> Violations {
+pub fn loss_of_data_fails_the_check_in_every_view(case: &CaseRun) -> Violations {
     let mut attempts = Vec::new();
-    for (setup, reviewed) in case.reviews_by_setup()? {
-        let snapshot = &reviewed.check_since.snapshot;
-        for stack in snapshot.stacks.ids() {
-            let rows = snapshot.stacks.plan(stack).rows_that_lose_data();
-            let mut rows = rows.map(|row| RowRef { stack, row });
-            let lost = rows.find(|row| {
-                ResourceType::find(&snapshot.address(*row).resource_type).is_irreplaceable()
-                    && !is_removed_in_base(snapshot, *row)
-            });
-            let Some(lost) = lost.filter(|_| !case.files.contains("gantrycd-ls: allow")) else {
-                continue;
-            };
-            let mut failing = reviewed.new_findings.iter().filter(|it| fails(it));
-            let is_reported = failing.any(|it| it.involved_stacks().any(|id| id == stack));
-            let address = snapshot.address(lost);
-            let violation = format!("{setup:?}: {stack} loses {address}, but the check passes");
+    if case.files.contains("gantrycd-ls: allow") {
+        return None;
+    }
+    for loss in list_losses(&case.complete_review()?.check_since.snapshot) {
+        let mut require = |view: String, findings: &[Finding], least: Severity| {
+            let mut severe = findings.iter().filter(|it| it.severity >= least);
+            let is_reported = severe
+                .any(|it| it.is_destructive() && it.involved_stacks().any(|id| id == loss.stack));
+            let Loss { stack, address } = &loss;
+            let violation = format!("{view}: {stack} loses {address}, but the check passes");
             attempts.push(Vec::from_iter((!is_reported).then_some(violation)));
+        };
+        for (setup, reviewed) in case.reviews_by_setup()? {
+            // On a first run, nothing may show that the stack is deployed.
+            let least = match setup {
+                Setup::FirstRun => Severity::Information,
+                Setup::WithState | Setup::WithoutState => Severity::Warning,
+            };
+            require(format!("{setup:?}"), &reviewed.new_findings, least);
+        }
+        for doubt in Doubt::ALL {
+            if let Some(edit) = doubt.write(case, &loss) {
+                require(
+                    format!("{doubt:?}"),
+                    &edit.new_findings(),
+                    Severity::Warning,
+                );
+            }
         }
     }
     combine_attempts(attempts)
+}
+
+/// Lists one object per stack whose data the edit destroys, according to the stack's real state. A
+/// stack that the edit points at another's state is left to `shared-state`.
+fn list_losses(complete: &Snapshot) -> Vec<Loss> {
+    let stacks = complete.stacks.iter_lazy();
+    let losses = stacks.filter(|it| it.assumed.is_none()).filter_map(|it| {
+        let stack = it.id;
+        let mut rows = it
+            .force()
+            .rows_that_lose_data()
+            .map(|row| RowRef { stack, row });
+        let lost = rows.find(|row| {
+            ResourceType::find(&complete.address(*row).resource_type).is_irreplaceable()
+                && !is_removed_in_base(complete, *row)
+                && !(complete.revision.iter()).any(|it| it.is_new_stack(stack))
+        })?;
+        let address = complete.address(lost).clone();
+        Some(Loss { stack, address })
+    });
+    losses.collect()
 }
 
 pub fn following_the_report_accepts_a_loss_until_it_is_applied(case: &CaseRun) -> Violations {

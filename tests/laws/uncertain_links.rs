@@ -22,7 +22,7 @@ use crate::edit::{Edit, declare_without_scope, is_code};
 use crate::views::{ACCOUNT, to_other_account};
 
 /// Matches an argument or tag that names an object, up to its closing quote.
-static NAME: LazyLock<Regex> =
+pub static NAME: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r#"(\b(?:name|Name|bucket)\s*=\s*")([\w/.-]+)""#).unwrap());
 
 /// Lists the directories of the root modules, leaving out Terragrunt units.
@@ -50,7 +50,7 @@ fn sets_account(edit: &Edit) -> bool {
 
 /// Replaces each top-level block for which `rewrite` returns a new text. It receives the block's
 /// keyword and text.
-fn rewrite_blocks(
+pub fn rewrite_blocks(
     path: &Path,
     text: &str,
     rewrite: impl Fn(&str, &str) -> Option<String>,

@@ -257,7 +257,7 @@ fn compare_empty_with_absent_state(write_edit: impl Fn() -> Option<Edit>) -> Opt
                     edit.base_files.insert(path, FileVersion::Missing);
                 }
             }
-            cache_state(&snapshot.root, stack, state);
+            cache_state(&snapshot.root, stack, state, SystemTime::now());
         }
         (!added.is_empty()).then(|| describe_review(&edit.check_since(), &edit))
     };
@@ -282,13 +282,13 @@ fn list_unapplied_stacks<'a>(edit: &Edit, snapshot: &'a Snapshot) -> Vec<&'a Laz
 }
 
 /// Saves `state` as the stack's cached state under `.gantrycd/state`.
-fn cache_state(root: &Path, stack: &LazyStack, state: &State) {
+pub fn cache_state(root: &Path, stack: &LazyStack, state: &State, cached_at: SystemTime) {
     let inventory = InventoryWriter {
         name: &stack.name,
         directory: stack.base_name(),
         workspace: &stack.workspace,
         address: stack.stored_address(&stack.workspace),
-        cached_at: SystemTime::now(),
+        cached_at,
         source_version: None,
         state,
         verdicts: &[],

@@ -20,12 +20,15 @@ use crate::edit::{Edit, is_code};
 use crate::law::{Violations, combine_attempts};
 use crate::verdict::compare;
 
+pub static FUTURE_LOCK_FILE: LazyLock<String> =
+    LazyLock::new(|| write_lock(|_| "99.0.0".to_owned()));
+
 /// The text of each lock file, with its name for failure messages.
 static LOCK_FILES: LazyLock<[(&str, String); 3]> = LazyLock::new(|| {
     [
         ("probed", write_lock(|it| read_version(it, "replaces"))),
         ("newest", write_lock(|it| read_version(it, "tags"))),
-        ("future", write_lock(|_| "99.0.0".to_owned())),
+        ("future", FUTURE_LOCK_FILE.clone()),
     ]
 });
 
