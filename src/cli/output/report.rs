@@ -165,17 +165,16 @@ impl<'a> CheckReport<'a> {
 /// Removes from the list of unchecked edits those that already have a warning or error, or a note
 /// that says they weren't checked.
 fn drop_reported_edits(change: &mut ChangeReach, findings: &[Finding]) {
+    let mut reported = HashSet::new();
+    for finding in findings.iter().filter(|it| it.is_unchecked_module()) {
+        let stacks = finding.parties.iter().map(|it| Some(it.stack));
+        reported.extend(stacks.map(|stack| (stack, finding.address.clone())));
+    }
     let failing = findings
         .iter()
-        .filter(|it| it.severity >= Severity::Warning || it.is_unchecked_module());
-    let mut reported = HashSet::new();
+        .filter(|it| it.severity >= Severity::Warning);
     for finding in failing {
-        let stacks = finding
-            .parties
-            .iter()
-            .filter(|_| finding.is_unchecked_module());
-        let stacks = stacks.map(|it| Some(it.stack)).chain([finding.stack()]);
-        reported.extend(stacks.map(|stack| (stack, finding.address.clone())));
+        reported.insert((finding.stack(), finding.address.clone()));
         let output = finding.conflict.as_ref().and_then(|it| it.missing_output());
         reported.extend(output.map(|it| (Some(it.owner), Some(output_address(&it.name)))));
     }

@@ -88,23 +88,24 @@ fn describe_missed_comparison(report: &CheckReport) -> Option<&'static str> {
 /// examples only matter if there is nothing else.
 fn describe_skipped_directories(report: &CheckReport) -> Option<String> {
     let snapshot = report.snapshot;
+    if report.summary.since.is_some() || is_lone_directory(snapshot) {
+        return None;
+    }
     let mut names = [LikelyRole::Stack, LikelyRole::Unclear]
         .map(|role| snapshot.list_unused(role))
         .concat();
     if names.is_empty() && report.summary.stacks == 0 {
         names = snapshot.list_unused(LikelyRole::Module);
     }
-    let is = if names.len() == 1 {
-        "it is a stack"
-    } else {
-        "they are stacks"
+    let claim = match names.len() {
+        0 => return None,
+        1 => "it is a stack",
+        _ => "they are stacks",
     };
-    (!names.is_empty() && report.summary.since.is_none() && !is_lone_directory(snapshot)).then(
-        || {
-            let names = quote_briefly(names.len(), &names);
-            format!("Skipped {names}, because nothing shows that {is}.")
-        },
-    )
+    let names = quote_briefly(names.len(), &names);
+    Some(format!(
+        "Skipped {names}, because nothing shows that {claim}."
+    ))
 }
 
 /// Builds the line with the counts. With `--since`, it describes the change instead of the

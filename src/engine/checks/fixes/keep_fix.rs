@@ -91,10 +91,10 @@ pub(crate) fn advise_move(
     let directory = &stack
         .node_module(stack.tree.as_ref()?.find(module)?)
         .directory;
-    let place = match *directory == stack.directory {
-        true => MovePlace::Stack(stack.id),
-        false if is_editable(directory) => MovePlace::Module(snapshot.relative(directory).into()),
-        false => return None,
+    let place = if *directory == stack.directory {
+        MovePlace::Stack(stack.id)
+    } else {
+        is_editable(directory).then(|| MovePlace::Module(snapshot.relative(directory)))?
     };
     Some(TakeFix::Move {
         place,

@@ -55,11 +55,10 @@ impl<'a> Comparison<'a> {
             return None;
         }
         if let Some(new) = after.resource_at(target) {
-            let is_excluded = self.is_excluded(old, &new, target, address.module == target.module);
-            return Some(match is_excluded {
-                true => Fate::Gone(LossCause::Excluded),
-                false => Fate::Declared(new),
-            });
+            if self.is_excluded(old, &new, target, address.module == target.module) {
+                return Some(Fate::Gone(LossCause::Excluded));
+            }
+            return Some(Fate::Declared(new));
         }
         Some(Fate::Gone(match find_removed_block(after.stack, target) {
             Some(removed) if removed_block_destroys(after.stack, &removed)? => {
@@ -85,7 +84,7 @@ impl<'a> Comparison<'a> {
         };
         let gaps = [before, after].map(|it| it.stack.unit.as_ref().and_then(|unit| unit.gap));
         let mut calls = address.module.steps().iter();
-        let mut node = Some(NodeId::ROOT).filter(|_| gaps[1].is_none() || gaps[0] == gaps[1]);
+        let mut node = (gaps[1].is_none() || gaps[0] == gaps[1]).then_some(NodeId::ROOT);
         while let Some(id) = node {
             let called = &after.tree.nodes()[id];
             if called.is_outdated || called.module.has_invalid_blocks || !is_read(&called.module) {
