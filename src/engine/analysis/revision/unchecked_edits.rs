@@ -242,7 +242,9 @@ impl EditAudit<'_> {
 
     fn audit_call(&self, call: &str, edit: &CallEdit) -> UncheckedEdit {
         let mut arguments = edit.arguments.clone();
-        arguments.retain(|name| !suggests_update(name));
+        // Another `source` or `version` has a finding of its own.
+        arguments
+            .retain(|name| !suggests_update(name) && !["source", "version"].contains(&&**name));
         let holds_data =
             || ModulePath::parse(call).is_some_and(|it| may_call_store(self.stack, &it));
         let effect = match edit.action {

@@ -85,6 +85,13 @@ impl Revision {
         self.edited.contains_key(&stack) || self.added_stacks.contains(&stack)
     }
 
+    /// Whether the change may point a current stack at another state address.
+    pub fn may_move_state(&self, stack: StackId) -> bool {
+        let mut former = self.abandoned_states.values();
+        self.unresolved_backends.contains(&stack)
+            || former.any(|old| self.successor(*old) == Some(stack))
+    }
+
     /// Returns the base revision's stacks that the change deletes.
     pub fn deleted_stacks(&self) -> impl Iterator<Item = StackId> {
         self.deleted.keys().copied()

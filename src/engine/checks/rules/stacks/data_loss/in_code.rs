@@ -86,6 +86,10 @@ fn finding(
     for doubt in &loss.doubts {
         add_doubt(snapshot, doubt, &mut finding);
     }
+    if snapshot.revision.as_ref()?.may_move_state(stack.id) {
+        let caveat = "this assumes that the state stays the same or is migrated";
+        finding.text.add_caveat(caveat.to_owned());
+    }
     if !stack.is_applied_somewhere() {
         return Some(finding.tentative_in(stack.id));
     }
