@@ -11,11 +11,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
-use gantrycd_analysis::{Snapshot, is_removed_in_base};
+use gantrycd_analysis::{ChangeReach, EditEffect, Snapshot, is_removed_in_base};
 use gantrycd_base::files::FileVersion;
 use gantrycd_checks::{self as checks, Finding, ReportProblems, Severity};
 use gantrycd_claims::RowRef;
 use gantrycd_identity::ResourceType;
+use gantrycd_inputs::project::StackId;
 
 use super::case_run::{CaseRun, Setup};
 use super::doubts::{Doubt, Loss};
@@ -32,7 +33,17 @@ pub fn loss_of_data_fails_the_check_in_every_view(case: &CaseRun) -> Violations 
     if case.files.contains("gantrycd-ls: allow") {
         return None;
     }
-    for loss in list_losses(&case.complete_review()?.check_since.snapshot) {
+    let complete = &case.complete_review()?.check_since.snapshot;
+    for loss in list_losses(complete) {
+        if is_in_missing_module(complete, &loss) {
+            for (setup, reviewed) in case.reviews_by_setup()? {
+                let is_silent = !mentions_data(reviewed, loss.stack);
+                let violation =
+                    format!("{setup:?}: nothing says that {} may be lost", loss.address);
+                attempts.push(Vec::from_iter(is_silent.then_some(violation)));
+            }
+            continue;
+        }
         let mut require = |view: String, findings: &[Finding], least: Severity| {
             let mut severe = findings.iter().filter(|it| it.severity >= least);
             let is_reported = severe
@@ -60,6 +71,28 @@ pub fn loss_of_data_fails_the_check_in_every_view(case: &CaseRun) -> Violations 
         }
     }
     combine_attempts(attempts)
+}
+
+/// Whether only a saved plan or a state knows the object, because its module wasn't downloaded.
+fn is_in_missing_module(complete: &Snapshot, loss: &Loss) -> bool {
+    let base = complete
+        .revision
+        .as_ref()
+        .and_then(|it| it.find_edited(loss.stack));
+    let tree = base.and_then(|it| it.tree.as_ref());
+    tree.is_some_and(|it| it.find(&loss.address.module).is_none())
+}
+
+/// Whether a finding or an unchecked edit says that `stack` loses data, or at least may.
+fn mentions_data(reviewed: &ReviewedEdit, stack: StackId) -> bool {
+    let findings = reviewed.new_findings.iter();
+    let mut findings = findings.filter(|it| it.is_destructive() || it.is_unchecked_module());
+    let edits = ChangeReach::find(&reviewed.check_since.snapshot)
+        .unwrap()
+        .unchecked;
+    let effects = [EditEffect::MayDeleteData, EditEffect::MayReachData];
+    findings.any(|it| it.involved_stacks().any(|id| id == stack))
+        || (edits.iter()).any(|it| it.stack == Some(stack) && effects.contains(&it.effect))
 }
 
 /// Lists one object per stack whose data the edit destroys, according to the stack's real state. A
