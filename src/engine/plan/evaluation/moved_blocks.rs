@@ -43,6 +43,19 @@ struct MoveBlock {
     moved: MovedBlock,
 }
 
+impl MoveBlock {
+    /// Whether the block renames a resource that `tree` still declares, which fails the plan.
+    fn has_declared_source(&self, tree: &ModuleTree) -> bool {
+        let calls = self.module.iter().map(|name| ((&**name).into(), None));
+        let module: ModulePath = calls.collect();
+        let [from, to] = [&self.moved.from, &self.moved.to].map(|endpoint| {
+            let (id, _) = tree.find_resource(&endpoint.instance_address(&module)?)?;
+            Some(id)
+        });
+        from.is_some() && from != to
+    }
+}
+
 impl<'a> Moves<'a> {
     pub(crate) fn new(tree: &'a ModuleTree, stack: &'a StackContext) -> Self {
         Self::from_blocks(tree, stack, list_blocks(tree).collect())
@@ -51,7 +64,8 @@ impl<'a> Moves<'a> {
     /// Leaves out the blocks that `older` has too, because applying it has already moved their
     /// objects.
     pub(crate) fn since(older: &ModuleTree, tree: &'a ModuleTree, stack: &'a StackContext) -> Self {
-        let applied: HashSet<_> = list_blocks(older).collect();
+        let applied = list_blocks(older).filter(|it| !it.has_declared_source(older));
+        let applied: HashSet<_> = applied.collect();
         let added = list_blocks(tree).filter(|it| !applied.contains(it));
         Self::from_blocks(tree, stack, added.collect())
     }

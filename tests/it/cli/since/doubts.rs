@@ -89,7 +89,13 @@ fn evidence_clears_the_loss_of_a_table_with_an_unknown_count() {
     "};
     let relabeled = old.replacen("orders", "sales", 1);
     assert_verdict(&change(&old, &relabeled), &LOSS);
-    assert_verdict(&change(&old, &(relabeled + moved)), &NOTHING);
+    assert_verdict(&change(&old, &(relabeled.clone() + moved)), &NOTHING);
+    // An earlier change added the `moved` block, but forgot to rename the resource.
+    assert_verdict(
+        &change(&(old.clone() + moved), &(relabeled.clone() + moved)),
+        &NOTHING,
+    );
+    assert_verdict(&change(&(relabeled + moved), moved), &LOSS);
     assert_verdict(&change(&old, removed), &NOTHING);
     assert_verdict(&change(&table("orders", "count = 0"), ""), &NOTHING);
 
