@@ -87,6 +87,19 @@ fn declares_content(stack: &LazyStack) -> bool {
     headers.any(|(mode, name, _)| mode == Mode::Managed && ResourceType::find(name).has_content())
 }
 
+/// Whether a stack gets another directory and state address, and keeps too little of its
+/// configuration for the old state to be migrated. Its next apply then has nothing to destroy.
+fn starts_afresh(snapshot: &Snapshot, Versions { old, new }: Versions<&LazyStack>) -> bool {
+    snapshot.revision.as_ref().is_some_and(|revision| {
+        old.directory != new.directory
+            && revision.abandoned_states.values().any(|it| *it == old.id)
+            && revision
+                .inherited_states
+                .iter()
+                .all(|it| it.former != old.id)
+    })
+}
+
 /// Returns the losses that the stack's plan shows too, followed by the others.
 fn find_in_stack(
     snapshot: &Snapshot,
@@ -98,6 +111,7 @@ fn find_in_stack(
         || new.is_never_applied() && !has_stale_state(snapshot, new.id)
         || !old.completeness.predicts_identities()
         || !declares_content(old)
+        || starts_afresh(snapshot, stacks)
     {
         return Default::default();
     }

@@ -62,10 +62,11 @@ impl<'a> Moves<'a> {
     }
 
     /// Leaves out the blocks that `older` has too, because applying it has already moved their
-    /// objects.
+    /// objects, unless it couldn't be planned until `tree` completed the rename.
     pub(crate) fn since(older: &ModuleTree, tree: &'a ModuleTree, stack: &'a StackContext) -> Self {
-        let applied = list_blocks(older).filter(|it| !it.has_declared_source(older));
-        let applied: HashSet<_> = applied.collect();
+        let is_completed =
+            |it: &MoveBlock| it.has_declared_source(older) && !it.has_declared_source(tree);
+        let applied: HashSet<_> = list_blocks(older).filter(|it| !is_completed(it)).collect();
         let added = list_blocks(tree).filter(|it| !applied.contains(it));
         Self::from_blocks(tree, stack, added.collect())
     }

@@ -201,6 +201,17 @@ fn loss_without_a_backend_needs_a_lock_file_or_stack_block_to_fail() {
 }
 
 #[test]
+fn moved_stack_only_loses_its_table_if_it_may_keep_its_state() {
+    for (key, expected) in [("b", &NOTHING[..]), ("a", &["warning data-loss b"])] {
+        let repository = Repository::new(&[("a", &table("orders", ""))]);
+        repository.rename("a", "b");
+        repository.edit("b/setup.tf", "\"a\"", &format!("{key:?}"));
+        repository.edit("b/main.tf", "orders", "sales");
+        assert_verdict(&repository, expected);
+    }
+}
+
+#[test]
 fn terragrunt_hook_does_not_hide_a_deleted_table() {
     let unit = formatdoc! {r#"
         {REMOTE_STATE}
