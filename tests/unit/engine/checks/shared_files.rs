@@ -15,6 +15,9 @@ fn symlink_target_shows_the_findings_and_fixes_of_stacks_that_link_to_it() {
     let fixture = Fixture::new(indoc! {r#"
         #- shared/provider.tf
         #- a/main.tf
+        terraform {
+          backend "local" {}
+        }
         resource "a" "b" {}
     "#});
     let (shared, link) = (fixture.path("shared/provider.tf"), fixture.path("a/p.tf"));
