@@ -170,18 +170,19 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     let codes = checks::ALL.iter().map(|it| it.code);
     let unreported: Vec<_> = codes.filter(|it| !arguments.reports(it)).collect();
     let selection = Cell::new(SelectionResult::default());
-    let select = |read: &LoadedWorkspace, findings| {
+    let accepted = Cell::new(Vec::new());
+    let select = |read: &LoadedWorkspace, (findings, losses)| {
         let snapshot = read.checked_snapshot();
+        accepted.set(arguments.select_findings(snapshot, losses, &parts, None).0);
         let (findings, result) =
             arguments.select_findings(snapshot, findings, &parts, baseline.as_ref());
         selection.set(result);
         findings
     };
     let find = |read: &LoadedWorkspace| {
-        let mut findings =
-            checks::run_for_filter(&read.snapshot, &Settings::default(), &unreported);
-        (findings.iter_mut()).for_each(|it| arguments.require_order(&read.snapshot, it));
-        select(read, findings)
+        let mut found = checks::run_for_filter(&read.snapshot, &Settings::default(), &unreported);
+        (found.0.iter_mut()).for_each(|it| arguments.require_order(&read.snapshot, it));
+        select(read, found)
     };
     let since = (arguments.since.as_ref()).map(|name| RevisionLookup::start(&parts[0], name));
     let index = IndexLookup::start(arguments.require_index)?;
@@ -236,6 +237,7 @@ pub(super) fn run(arguments: &CheckArgs) -> Result<ExitCode, String> {
     arguments.write_reports(&CheckReport::new(
         &read,
         &findings,
+        &accepted.take(),
         selection.outside_paths,
         arguments.details,
     ))?;

@@ -4,6 +4,7 @@
 //! dispatches to them, then redacts sensitive IDs and escapes anything that a CI runner could
 //! interpret as a command.
 
+mod accepted;
 mod concise;
 mod excerpt;
 mod github_annotations;

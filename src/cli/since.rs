@@ -213,15 +213,15 @@ impl ChangeSince {
             .map_or(&self.git.files, |merge| &merge.older)
     }
 
-    /// Returns the findings that the change introduces, and stores their snapshot and a summary in
-    /// `loaded.review`. `prepare` may adjust a finding's severity before it is compared with the
+    /// Returns the findings that the change introduces, followed by those that comments accept, and
+    /// stores their snapshot and a summary in `loaded.review`. `prepare` may adjust a finding's severity before it is compared with the
     /// base, and `unreported` holds the codes that the caller is going to filter out.
     pub(super) fn review(
         self,
         loaded: &mut LoadedWorkspace,
         unreported: &[&'static str],
         prepare: impl Fn(&mut Finding),
-    ) -> Result<Vec<Finding>, String> {
+    ) -> Result<(Vec<Finding>, Vec<Finding>), String> {
         let editor = &Settings::default();
         let mut all = CheckRunner::for_filter(&loaded.snapshot, editor, unreported);
         let checkout = &all.by_file().clone();
@@ -271,6 +271,6 @@ impl ChangeSince {
                 unchecked: Vec::new(),
             },
         });
-        Ok(new)
+        Ok((new, review.accepted))
     }
 }

@@ -31,7 +31,7 @@ mod variable;
 mod written_arguments;
 
 pub use address_index::AddressIndex;
-pub use allow_comment::{ALLOW, AllowComment};
+pub use allow_comment::{ALLOW, AllowComment, FOR};
 pub(crate) use backend::Backend;
 pub use backend::BackendConfig;
 pub(crate) use backend_arguments::backend_argument_names;

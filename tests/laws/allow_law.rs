@@ -1,6 +1,6 @@
-//! Tests the `allow` invariant: an `allow` comment above the reported line suppresses the problem.
-//! For example, `# gantrycd-ls: allow breaks-reader` must be enough to delete a topic that another
-//! stack reads, without the problem reappearing somewhere else.
+//! Tests the `allow` invariant: a comment above the reported line suppresses the problem. For
+//! example, the comment that the report suggests must be enough to delete a topic that another stack
+//! reads, without the problem reappearing somewhere else.
 //!
 //! The test inserts a comment at each *problem* (the group of findings that one edit causes). It
 //! then looks for those findings in the editor and in `check --since`, both before and after a
@@ -25,8 +25,8 @@ use super::law::{Violations, combine_attempts};
 /// finding is in the upstream or the downstream stack, and on whether the removal has been applied.
 const REMOVALS: [&str; 3] = ["breaks-reader", "destroys-parent", "missing-output"];
 
-/// The codes to allow, keyed by relative file path and the byte offset at which the line starts.
-type Comments = BTreeMap<(Box<str>, u32), BTreeSet<&'static str>>;
+/// The comments, keyed by relative file path and the byte offset at which the line starts.
+type Comments = BTreeMap<(Box<str>, u32), BTreeSet<String>>;
 
 pub fn allow_comment_above_the_reported_line_suppresses_the_problem(case: &CaseRun) -> Violations {
     let mut attempts = Vec::new();
@@ -86,29 +86,35 @@ fn place_comments(reviewed: &ReviewedEdit, problems: &[Problem]) -> Option<Comme
             reviewed.snapshot.relative(&location.path),
             source.line_start(location.span.start),
         );
-        // A problem's findings are split into parts, each led by a main finding. The comment must
-        // name the code of each of those.
+        // A problem's findings are split into parts, each led by a main finding. Those that destroy
+        // nothing only need their code.
+        let mains = problem.parts.iter().map(|part| part.main);
+        let harmless = mains.filter(|it| !it.is_destructive());
+        let harmless = harmless.map(|it| format!("# gantrycd-ls: allow {}", it.code));
+        let note = problem.acceptance_note(true);
+        // The report refuses to suggest a comment for an object in another stack's state.
+        if note.is_none() && problem.main().is_destructive() {
+            return None;
+        }
+        let named = note.into_iter().flat_map(|it| it.comments.clone());
         comments
             .entry(line)
             .or_default()
-            .extend(problem.parts.iter().map(|part| part.main.code));
+            .extend(harmless.chain(named));
     }
     (!comments.is_empty()).then_some(comments)
 }
 
 /// Inserts the comments as part of the edit, from last to first so that the offsets stay valid.
 fn write_comments(edit: &mut Edit, comments: &Comments) {
-    for ((name, offset), codes) in comments.iter().rev() {
+    for ((name, offset), lines) in comments.iter().rev() {
         let path = edit.fixture.path(name);
         let mut text = fs::read_to_string(&path).unwrap();
         edit.base_files
             .entry(path.clone())
             .or_insert_with(|| FileVersion::Content(text.as_bytes().into()));
-        let codes: Vec<_> = codes.iter().copied().collect();
-        text.insert_str(
-            *offset as usize,
-            &format!("# gantrycd-ls: allow {}\n", codes.join(", ")),
-        );
+        let lines = lines.iter().map(|line| format!("{line}\n"));
+        text.insert_str(*offset as usize, &String::from_iter(lines));
         fs::write(path, text).unwrap();
     }
 }
@@ -129,7 +135,10 @@ fn list_remaining_findings(edit: &Edit, suppressed: &[Problem]) -> Vec<String> {
             // rightly reported once the move is suppressed, so only the problem's first part must
             // go.
             "unfinished-move" => problem.parts[0].findings().any(is_same),
-            _ => problem.findings().any(is_same),
+            _ => (problem.findings())
+                // The suggested comments leave the notes next to a warning visible.
+                .filter(|it| it.severity >= problem.main().severity.min(Severity::Warning))
+                .any(is_same),
         })
     };
     let mut remaining = Vec::new();

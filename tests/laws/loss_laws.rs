@@ -2,7 +2,8 @@
 //!
 //! - `loss`: an edit that destroys data or a key according to the state fails `check --since`,
 //!   whatever else is in doubt.
-//! - `accept`: the comments that a report asks for accept the loss, even after they are merged.
+//! - `accept`: the comments that a report asks for accept the loss, even after they are merged
+//!   or the state is fetched.
 //! - `old-allow`: comments that the base revision already has never hide a new destructive finding.
 //!
 //! Each invariant runs on a *case* (a test workspace in `tests/data/cases`), and returns that
@@ -25,8 +26,7 @@ use super::editor_view::list_problems;
 use super::law::{Violations, combine_attempts};
 use super::verdict::list_missing;
 
-const OLD_COMMENT: &str = "# gantrycd-ls: allow data-loss, breaks-reader, destroys-parent, \
-    exclusive-list, unfinished-move, abandoned-state\n";
+const OLD_COMMENT: &str = "# gantrycd-ls: allow data-loss, breaks-reader */* * for *\n";
 
 pub fn loss_of_data_fails_the_check_in_every_view(case: &CaseRun) -> Violations {
     let mut attempts = Vec::new();
@@ -137,19 +137,36 @@ pub fn following_the_report_accepts_a_loss_until_it_is_applied(case: &CaseRun) -
             if problems.is_empty() || new.is_empty() {
                 continue;
             }
-            let fixes = problems.iter().map(|it| it.acceptance_fix(snapshot));
-            let Some(fixes) = fixes.collect::<Option<Vec<_>>>() else {
-                attempts.push(vec![format!("{setup:?}: the {surface} offers no fix")]);
+            let notes = problems.iter().map(|it| it.acceptance_note(false));
+            let Some(notes) = notes.collect::<Option<Vec<_>>>() else {
+                attempts.push(vec![format!(
+                    "{setup:?}: the {surface} suggests no comment"
+                )]);
                 continue;
             };
+            let comments = notes.iter().flat_map(|it| &it.comments);
+            let comments = String::from_iter(comments.map(|it| format!("{it}\n")));
+            let paste = |mut edit: Edit| {
+                let path = edit.fixture.path("accepted.tf");
+                fs::write(&path, &comments).unwrap();
+                edit.base_files.insert(path, FileVersion::Missing);
+                edit
+            };
+            let fixes = problems.iter().map(|it| it.acceptance_fix(snapshot));
             let mut edit = setup.write(case)?;
-            apply_fixes(&mut edit, reviewed, &fixes);
+            match fixes.collect::<Option<Vec<_>>>() {
+                Some(fixes) => apply_fixes(&mut edit, reviewed, &fixes),
+                None => edit = paste(edit),
+            }
             let mut remaining = vec![("in the pull request", edit.new_findings())];
             if matches!(setup, Setup::WithState) {
                 // Once the change is merged, no diff shows the edit or the comment anymore.
                 edit.base_files.clear();
                 let findings = edit.check_since().findings.into_iter();
                 remaining.push(("after the merge", findings.map(|it| it.finding).collect()));
+            } else {
+                let complete = paste(Setup::WithState.write(case)?);
+                remaining.push(("once the state is known", complete.new_findings()));
             }
             let violations = remaining.iter().flat_map(|(moment, findings)| {
                 let losses = describe(findings.iter().filter(|it| it.is_data_loss()));

@@ -17,6 +17,7 @@ use super::touched;
 
 #[derive(Serialize)]
 struct JsonReport<'a> {
+    accepted: Vec<Value>,
     findings: Vec<JsonFinding<'a>>,
     summary: Value,
     touched: Vec<Value>,
@@ -43,6 +44,7 @@ struct JsonFinding<'a> {
 /// The problem that a finding is grouped under in the text output.
 #[derive(Serialize)]
 struct JsonGroup<'a> {
+    allow: &'a [String],
     id: usize,
     #[serde(flatten)]
     location: JsonLocation,
@@ -90,7 +92,9 @@ pub(super) fn render(report: &CheckReport) -> String {
         .touched
         .iter()
         .map(|it| touched::to_json(report.snapshot, it));
+    let accepted = report.accepted.iter().map(|it| it.to_json(report.snapshot));
     format_json(&JsonReport {
+        accepted: accepted.collect(),
         findings: findings.collect(),
         summary,
         touched: touched.collect(),
@@ -113,6 +117,7 @@ impl<'a> JsonFinding<'a> {
             elsewhere: finding.elsewhere.iter().map(|row| row.to_json()).collect(),
             fixes: fixes.iter().map(|it| JsonFix::new(snapshot, it)).collect(),
             group: JsonGroup {
+                allow: shown.acceptance_note(true).map_or(&[], |it| &it.comments),
                 id,
                 location: JsonLocation::new(snapshot, &shown.location),
                 title: &shown.text.title,

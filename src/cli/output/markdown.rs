@@ -1,7 +1,7 @@
 //! `check --format markdown`, which renders a summary to post as a pull request comment.
 //!
-//! After a headline, it lists the problems (most severe first), the changed objects and outputs
-//! that other stacks use, the required apply order, and anything that wasn't compared. Sections are
+//! After a headline, it lists the problems (most severe first), the accepted losses, the changed
+//! objects and outputs that other stacks use, the required apply order, and anything that wasn't compared. Sections are
 //! truncated so that the whole summary fits in one GitHub comment.
 
 use std::cmp::Reverse;
@@ -52,7 +52,7 @@ pub(super) fn render(report: &CheckReport, redaction: &Redaction) -> String {
         "## gantrycd-ls: {}\n\n{summary}",
         headline(report, touched.len())
     );
-    let end = page.touched(&touched) + &page.order() + &page.not_compared();
+    let end = page.accepted() + &page.touched(&touched) + &page.order() + &page.not_compared();
     let items = problems.iter().map(|problem| page.problem(problem));
     let space = MAX_BYTES - start.len() - end.len();
     start + &section("### Problems\n\n", items, space) + &end
@@ -69,6 +69,10 @@ fn headline(report: &CheckReport, touched: usize) -> String {
         .collect();
     match (stacks.len(), report.problems.len()) {
         (0, 0) if report.summary.stacks == 0 => "no stacks found".to_owned(),
+        (0, 0) if let accepted @ 1.. = report.accepted.len() => {
+            let ending = if accepted == 1 { "" } else { "es" };
+            format!("no findings, but {accepted} accepted loss{ending}")
+        }
         (0, 0) if report.has_gaps || report.summary.index.has_failed() => {
             "no findings, but not everything was compared".to_owned()
         }
@@ -139,6 +143,18 @@ struct SummaryPage<'a> {
 }
 
 impl SummaryPage<'_> {
+    fn accepted(&self) -> String {
+        let items = self.report.accepted.iter().map(|loss| {
+            let comment = self.location(&loss.comment.location());
+            format!("- {} ({comment})\n", self.prose(&loss.describe()))
+        });
+        section(
+            "### Accepted with a comment\n\n",
+            items,
+            2 * MAX_SECTION_BYTES,
+        )
+    }
+
     fn touched(&self, objects: &[&TouchedObject]) -> String {
         let to_item = |object: &&TouchedObject| {
             let location = object
@@ -245,6 +261,18 @@ impl SummaryPage<'_> {
         let stacks = problem.describe_unnamed_stacks(&notes);
         for note in stacks.iter().filter(|_| !has_all_locations).chain(&notes) {
             add_detail(&self.prose(note), None);
+        }
+        if let Some(note) = problem.acceptance_note(self.report.has_details) {
+            // A truncated comment would be useless, so these are only redacted.
+            let comments = note
+                .comments
+                .iter()
+                .map(|it| self.redaction.apply(it.clone()));
+            let comments = comments.map(|it| format!("\n    - {}", markdown::code(it)));
+            add_detail(
+                &(self.prose(&note.instruction) + &String::from_iter(comments)),
+                None,
+            );
         }
         if let Some(help) = &problem.text.help() {
             add_detail("**help**", Some(help));

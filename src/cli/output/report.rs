@@ -16,6 +16,7 @@ use gantrycd_views::setup::{
 };
 use serde::Serialize;
 
+use super::accepted::{self, AcceptedLoss};
 use super::problem_counts::ProblemCounts;
 use crate::index::lookup::IndexSummary;
 use crate::plans::remove_sensitive_fixes;
@@ -30,6 +31,7 @@ pub(crate) struct CheckReport<'a> {
     /// The `findings`, grouped by the edit that causes them.
     pub(super) problems: Vec<Problem<'a>>,
     pub(super) anchors: ReportProblems<'a>,
+    pub(super) accepted: Vec<AcceptedLoss<'a>>,
     /// With `--since`, describes the edits that weren't checked.
     pub(super) unchecked: UncheckedLines,
     /// Describes the gaps that may hide the effect of an apply, or all of them with `--details`.
@@ -49,6 +51,7 @@ impl<'a> CheckReport<'a> {
     pub(crate) fn new(
         workspace: &'a LoadedWorkspace,
         findings: &'a [Finding],
+        accepted: &'a [Finding],
         outside_paths: ProblemCounts,
         has_details: bool,
     ) -> Self {
@@ -57,6 +60,7 @@ impl<'a> CheckReport<'a> {
         let mut change = ChangeReach::find(snapshot);
         if let Some(change) = &mut change {
             drop_reported_edits(change, findings);
+            drop_reported_edits(change, accepted);
         }
         let coverage = CoverageReport::for_review(&advisor, snapshot, None);
         let reviewed = change.as_ref().filter(|_| workspace.review.is_some());
@@ -98,6 +102,7 @@ impl<'a> CheckReport<'a> {
             findings,
             problems: anchors.list(),
             anchors,
+            accepted: accepted::list(snapshot, accepted),
             unchecked,
             gap_lines,
             has_gaps,

@@ -60,8 +60,20 @@ pub(super) fn render(report: &CheckReport, options: &OutputOptions) -> String {
     });
     let touched = touched::list_unreported(report);
     rendered.collect::<String>()
+        + &render_accepted(report)
         + &render_touched(&touched, report.has_details)
         + &summary::render(report, ProblemCounts::from_problems(&report.problems))
+}
+
+fn render_accepted(report: &CheckReport) -> String {
+    if report.accepted.is_empty() {
+        return String::new();
+    }
+    let lines = report.accepted.iter().map(|loss| {
+        let comment = report.snapshot.describe_line(&loss.comment.location());
+        escape_control_characters(&format!("  {} ({comment})", loss.describe())) + "\n"
+    });
+    format!("Accepted with a comment:\n{}\n", String::from_iter(lines))
 }
 
 fn render_touched(objects: &[&TouchedObject], has_details: bool) -> String {
@@ -165,6 +177,11 @@ fn snippet_groups<'a>(report: &CheckReport<'a>, problem: &Problem) -> Vec<Group<
     let notes = notes
         .iter()
         .map(|note| footer(Level::NOTE, &place.shorten(note)));
+    let acceptance = problem.acceptance_note(report.has_details).map(|note| {
+        let lines = [&note.instruction].into_iter().chain(&note.comments);
+        let lines: Vec<_> = lines.map(|it| escape_control_characters(it)).collect();
+        Level::NOTE.message(lines.join("\n"))
+    });
     let help = problem
         .text
         .help()
@@ -172,6 +189,7 @@ fn snippet_groups<'a>(report: &CheckReport<'a>, problem: &Problem) -> Vec<Group<
     groups.push(
         last.elements(omitted.map(|text| footer(Level::NOTE.no_name(), &text)))
             .elements(notes)
+            .elements(acceptance)
             .elements(help),
     );
     groups

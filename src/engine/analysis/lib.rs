@@ -19,10 +19,12 @@
 //! | `revision` | Compares with the base revision, which also substitutes for missing state |
 //! | `merge` | Simulates merging the base commits that a branch doesn't have yet |
 //! | `coverage` | Counts the resources that couldn't be compared, and explains why |
+//! | `losses` | Names what a change destroys, as the comments that accept it do |
 
 mod coverage;
 mod harm;
 mod hidden_copies;
+mod losses;
 mod merge;
 mod model;
 mod revision;
@@ -37,7 +39,7 @@ pub use harm::abandoned_states::{
 pub use harm::address_arguments::locate_new_address;
 pub use harm::changed_values::{OutputRef, ValueEffect, ValueHarm, ValueSource};
 pub use harm::conflicts::find_conflicts;
-pub use harm::data_losses::find_data_losses;
+pub use harm::data_losses::{find_data_losses, name_row_loss};
 pub use harm::order::find_order_conflicts;
 pub use harm::origins::{
     adds_resource, has_newly_unread_code, has_stale_state, is_added_by_change, is_import_added,
@@ -57,8 +59,11 @@ pub use harm::uses::{
     configured_uses, find_configured_losses, find_deletion_blocker, is_needed_by_others,
     known_configured_losses, prepare_users, row_coverage,
 };
+pub use losses::naming::{name_conflict_losses, name_downstream_loss, name_loss, name_state_loss};
+pub use losses::suggestions::write_acceptances;
+pub use losses::unused_comments::{UnusedAcceptance, find_unused_acceptances};
 pub use merge::Branch;
-pub use model::{AbandonedState, DeploymentDifference, TruncatedSearches};
+pub use model::{AbandonedState, DeploymentDifference, NamedLoss, TruncatedSearches};
 pub use revision::affected::{FormerAddress, ObjectChange};
 pub use revision::code_losses::{code_losses, find_missing_move, has_current_state};
 pub use revision::former_objects::{FormerObject, former_objects};
@@ -68,6 +73,7 @@ pub use revision::touched::{ChangeReach, TouchedObject};
 pub use revision::unchecked_edits::{EditEffect, EditObstacle, UncheckedEdit};
 pub use revision::{AbsorbedStack, OlderSnapshot, find_absorbed_stacks, list_assumed_defaults};
 pub use scopes::{has_same_login, has_several_scopes};
+pub use snapshot::acceptances::{Acceptance, find_acceptance, is_reviewed};
 pub use snapshot::added_comments::is_comment_added;
 pub use snapshot::bases::{BaseRevision, BaseRevisions};
 pub use snapshot::diff::SnapshotDiff;

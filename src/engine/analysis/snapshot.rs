@@ -6,6 +6,7 @@
 //! row *claims* the cloud object that it manages, both as *recorded* in the state and as *planned*
 //! after the next apply.
 
+pub(crate) mod acceptances;
 pub(crate) mod added_comments;
 pub(crate) mod bases;
 mod cached_queries;

@@ -48,8 +48,8 @@ pub use fixes::{UnsoundState, align_edits, describe_old_state, ignore_comment_fi
 pub use model::codes::SYNTAX;
 pub use model::steps::{self, SPLIT_THE_CHANGE};
 pub use model::{
-    Check, DOWNLOAD_ACTION, Edit, FETCH_ACTION, Finding, Fix, FixKind, Help, MAX_RELATED, Medium,
-    Phrase, Severity, Text,
+    AcceptanceNote, Check, DOWNLOAD_ACTION, Edit, FETCH_ACTION, Finding, Fix, FixKind, Help,
+    MAX_RELATED, Medium, Phrase, Severity, Text,
 };
 pub use problems::{
     EditorProblems, EditorReview, FileProblems, Place, Problem, ReportProblems, list_state_sources,

@@ -29,5 +29,5 @@ pub(crate) use phrase::{Command, advise_on_uncertainty};
 pub use phrase::{DOWNLOAD_ACTION, FETCH_ACTION, Medium, Phrase};
 pub(crate) use remedy::Remedy;
 pub(crate) use stack_findings::StackFindings;
-pub use text::{MAX_RELATED, Text};
+pub use text::{AcceptanceNote, MAX_RELATED, Text};
 pub(crate) use text::{RelatedLocation, append_omitted_count, limit_related};

@@ -30,7 +30,9 @@ use std::iter::zip;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use gantrycd_analysis::{Analyzer, BaseRevisions, OlderSnapshot, Snapshot, SnapshotDiff};
+use gantrycd_analysis::{
+    Analyzer, BaseRevisions, OlderSnapshot, Snapshot, SnapshotDiff, is_reviewed,
+};
 use gantrycd_inputs::project::{FileVersions, WORKSPACE_FILE, Workspace};
 use gantrycd_inputs::settings::Settings;
 use gantrycd_plan::LazyStack;
@@ -71,6 +73,8 @@ pub struct Review {
     /// determine which stacks really have state.
     pub snapshot: Snapshot,
     pub findings: Vec<ReviewedFinding>,
+    /// The findings that `allow` comments accept, if they concern the change.
+    pub accepted: Vec<Finding>,
     pub gaps: Vec<ComparisonGap>,
     /// The stacks in the base revision that call a module which hasn't been downloaded.
     pub(crate) older_callers: Vec<Arc<LazyStack>>,
@@ -112,8 +116,8 @@ impl Reviewer<'_> {
 
         let mut found = self.update_findings(all, &snapshot, &diff);
         // Apply `allow` comments again, since it takes the base revision to know which of them are
-        // on edited lines. Destructive findings have to wait until we know whether they are new.
-        found.retain(|finding| finding.is_destructive() || !is_accepted(&snapshot, finding));
+        // on edited lines. Losses have to wait until we know whether they are new.
+        found.retain(|finding| !finding.losses.is_empty() || !is_accepted(&snapshot, finding));
         let (mut found, is_proven): (Vec<_>, Vec<_>) = compare_with_proofs(&snapshot, found, all)
             .into_iter()
             .unzip();
@@ -149,16 +153,19 @@ impl Reviewer<'_> {
         if let Some((files, known)) = unversioned.as_ref().zip(known_to_git) {
             files.mark_new(&snapshot, &known, &mut found, &mut is_known);
         }
-        let mut findings = Vec::new();
+        let (mut findings, mut accepted) = (Vec::new(), Vec::new());
         for ((mut finding, is_proven), is_known) in zip(zip(found, is_proven), is_known) {
             let is_in_base = is_in_base(older, &snapshot, &finding, is_known);
-            finding.needs_new_comment = finding.is_destructive() && !is_in_base;
-            if !(finding.is_destructive() && is_accepted(&snapshot, &finding)) {
+            let is_new = !is_in_base || is_due(older, &snapshot, &finding);
+            finding.has_new_losses = !is_in_base || is_new && finding.is_requested();
+            if finding.losses.is_empty() || !is_accepted(&snapshot, &finding) {
                 findings.push(ReviewedFinding {
-                    is_new: !is_in_base || is_due(older, &snapshot, &finding),
-                    is_proven,
                     finding,
+                    is_new,
+                    is_proven,
                 });
+            } else if is_new || finding.losses.iter().any(|it| is_reviewed(&snapshot, it)) {
+                accepted.push(finding);
             }
         }
         drop_accepted_edits(&snapshot, &mut findings);
@@ -179,6 +186,7 @@ impl Reviewer<'_> {
             gaps: ComparisonGap::list(older, &snapshot, self.filtered),
             snapshot,
             findings,
+            accepted,
             older_callers: older
                 .stacks_with_missing_modules()
                 .filter_map(|id| older.snapshot.stacks.get_lazy(id).cloned())

@@ -6,7 +6,7 @@
 //! choose from a fixed set of steps instead, which Clippy enforces below.
 
 #[expect(clippy::disallowed_methods, reason = "free-form help is harmless here")]
-mod comments;
+pub(crate) mod comments;
 #[expect(clippy::disallowed_methods, reason = "free-form help is harmless here")]
 pub(crate) mod inputs;
 #[forbid(clippy::disallowed_methods)]

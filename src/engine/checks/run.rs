@@ -31,16 +31,20 @@ pub use settings::{has_settings_errors, read_editor_settings};
 /// Runs all enabled checks and returns the findings, sorted by file and location. The `editor`
 /// settings override `gantrycd.hcl`.
 pub fn run(snapshot: &Snapshot, editor: &Settings) -> Vec<Finding> {
-    run_for_filter(snapshot, editor, &[])
+    run_for_filter(snapshot, editor, &[]).0
 }
 
-/// Like [`run`], for a caller that is going to filter out the `unreported` codes.
+/// Like [`run`], for a caller that is going to filter out the `unreported` codes. Also returns the
+/// losses that `allow` comments accept.
 pub fn run_for_filter(
     snapshot: &Snapshot,
     editor: &Settings,
     unreported: &[&'static str],
-) -> Vec<Finding> {
-    let mut findings = CheckRunner::for_filter(snapshot, editor, unreported).into_vec();
+) -> (Vec<Finding>, Vec<Finding>) {
+    let runner = CheckRunner::for_filter(snapshot, editor, unreported);
+    let mut findings = runner.into_vec_with_accepted_losses();
+    let is_accepted = |it: &mut Finding| !it.losses.is_empty() && allow::is_accepted(snapshot, it);
+    let accepted = findings.extract_if(.., is_accepted).collect();
     crate::remedies::confirm_advice(snapshot, findings.iter_mut().map(|it| (it, true)).collect());
-    findings
+    (findings, accepted)
 }

@@ -43,8 +43,8 @@ mod tags;
 pub(crate) mod uncertainty;
 mod unknown_reference;
 
-pub(crate) use change::PlanEvidence;
-pub use change::{Action, Change, ChangeEvidence, IdentityAfter};
+pub use change::{Action, Change, ChangeEvidence, DELETE, IdentityAfter, REQUESTED, TAINTED};
+pub(crate) use change::{DEPOSED, PlanEvidence};
 pub(crate) use configs::ServingProvider;
 pub use configs::{ProviderConfig, ResourceConfig};
 pub use context::StackContext;

@@ -4,10 +4,16 @@
 //! At the end of a line of code, the comment covers that line. On a line of its own, it also covers
 //! the block, argument or line directly below. This is different from the ignore comment, which
 //! opts a resource out of having an identity.
+//!
+//! A comment that accepts a loss names it instead, so its position doesn't matter:
+//!
+//! ```hcl
+//! # gantrycd-ls: allow data-loss, breaks-reader shop/aws_s3_bucket.logs delete for audit -- reason
+//! ```
 
 use std::sync::LazyLock;
 
-use gantrycd_base::text::Span;
+use gantrycd_base::text::{Source, Span};
 use gantrycd_language::syntax::{Body, Comment, CommentPosition, NestedBlock};
 use regex::Regex;
 
@@ -21,23 +27,40 @@ static DIRECTIVE: LazyLock<Regex> = LazyLock::new(|| {
     let pattern = r"(?mx)
         (?: \# | // | /\* ) [\ \t]*
         (?<keyword> gantrycd-ls: [\ \t]* allow ) \b
-        (?<codes> .*? ) (?: -- | \*/ | \# | // | \r?$ )";
+        (?<rest> .*? ) \r?$";
     Regex::new(pattern).expect("the pattern is valid")
 });
 
-static CODE: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"[^\s,]+").expect("the pattern is valid"));
+/// Matches a word. Separators don't end it inside quotes, as in `a/aws_vpc.main["eu, west"]`.
+static WORD: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r#"(?:"(?:[^"\\]|\\.)*"|[^\s,])+"#).expect("the pattern is valid"));
+
+/// The markers that end a comment's words.
+const END_MARKERS: [&str; 3] = ["--", "#", "//"];
+
+/// The word between a loss's causes and the stacks that it may break.
+pub const FOR: &str = "for";
 
 /// A `gantrycd-ls: allow` comment, which suppresses findings with the listed codes.
 #[derive(Debug)]
 pub struct AllowComment {
     /// The span of the [`ALLOW`] keyword.
     pub keyword: Span,
-    /// The span of everything between the keyword and the optional reason.
+    /// The span of everything between the keyword and the first name or the optional reason.
     pub code_list: Span,
     /// The span of each word in `code_list`. The words aren't validated, so they may not be real
     /// finding codes.
     pub codes: Vec<Span>,
+    /// The objects whose loss is accepted, each written as `STACK/ADDRESS`.
+    pub names: Vec<Span>,
+    /// The accepted causes of that loss, such as `delete` or an argument.
+    pub causes: Vec<Span>,
+    /// The stacks that the loss may break.
+    pub consumers: Vec<Span>,
+    /// The text after `--`, which may be empty.
+    pub reason: Span,
+    /// The span from the keyword to the end of the reason.
+    pub span: Span,
     /// The comment applies to findings that start within this span.
     pub scope: Span,
     /// The largest `scope.end` among this comment and all earlier ones. Scopes can nest, so this is
@@ -46,7 +69,8 @@ pub struct AllowComment {
 }
 
 impl ConfigFile {
-    /// Lists the allow comments that suppress a finding with `code` that starts at byte `offset`.
+    /// Lists the allow comments that name no object, and that cover a finding with `code` that
+    /// starts at byte `offset`.
     pub fn find_allow_comments<'a>(
         &'a self,
         code: &'a str,
@@ -59,6 +83,7 @@ impl ConfigFile {
             .iter()
             .take_while(move |comment| comment.scope.start <= offset)
             .filter(move |it| it.scope.touches(offset) && it.codes.iter().any(names_code))
+            .filter(|it| it.names.is_empty())
     }
 
     /// Returns the spans of the blocks and the argument that contain byte `offset`, outermost
@@ -102,16 +127,65 @@ pub(super) fn parse_allow_comments(file: &ConfigFile) -> Box<[AllowComment]> {
 }
 
 fn parse(file: &ConfigFile, comment: &Comment, following: &[Comment]) -> Option<AllowComment> {
-    let found = DIRECTIVE.captures(file.source().slice(comment.span))?;
-    let code_list = span_in(comment.span, found.name("codes")?);
-    let codes = CODE.find_iter(file.source().slice(code_list));
+    let source = file.source();
+    let text = source.slice(comment.span);
+    let is_block = text.starts_with("/*");
+    let found = DIRECTIVE.captures(if is_block {
+        text.trim_suffix("*/")
+    } else {
+        text
+    })?;
+    let keyword = span_in(comment.span, found.name("keyword")?);
+    let rest = span_in(comment.span, found.name("rest")?);
+    let (words, end) = split_words(source, rest);
+    let is_name = |word: &Span| source.slice(*word).contains('/');
+    let (codes, named) = words.split_at(words.iter().position(is_name).unwrap_or(words.len()));
+    let mut sides = named.splitn(2, |word| source.slice(*word) == FOR);
+    let (names, causes): (Vec<_>, _) = sides.next()?.iter().copied().partition(is_name);
+    let tail = source.slice(end..rest.end).trim_end();
+    let reason = tail.strip_prefix("--").map_or("", str::trim_start);
+    let last = end + tail.len() as u32;
     Some(AllowComment {
-        keyword: span_in(comment.span, found.name("keyword")?),
-        code_list,
-        codes: codes.map(|code| span_in(code_list, code)).collect(),
+        keyword,
+        code_list: Span {
+            start: rest.start,
+            end: names.first().map_or(end, |it| it.start - 1),
+        },
+        codes: codes.to_vec(),
+        names,
+        causes,
+        consumers: sides.next().unwrap_or_default().to_vec(),
+        reason: Span {
+            start: last - reason.len() as u32,
+            end: last,
+        },
+        span: Span {
+            start: keyword.start,
+            end: last,
+        },
         scope: scope(file, comment, following),
         furthest_end: 0,
     })
+}
+
+/// Returns the words in `span`, and the offset at which they end. A marker may directly follow a
+/// code, but not a name, since a directory can be called `a--b`.
+fn split_words(source: &Source, span: Span) -> (Vec<Span>, u32) {
+    let mut words = Vec::new();
+    for found in WORD.find_iter(source.slice(span)) {
+        let (word, text) = (span_in(span, found), found.as_str());
+        let markers = END_MARKERS.iter().filter_map(|it| text.find(it));
+        let is_name =
+            |at: usize| at > 0 && text.split("//").next().is_some_and(|it| it.contains('/'));
+        let Some(marker) = markers.min().filter(|at| !is_name(*at)) else {
+            words.push(word);
+            continue;
+        };
+        let end = word.start + marker as u32;
+        words.extend((marker > 0).then_some(Span { end, ..word }));
+        return (words, end);
+    }
+    (words, span.end)
 }
 
 fn span_in(searched: Span, found: regex::Match) -> Span {

@@ -150,18 +150,15 @@ fn insert_comment(workspace: &Example, location: &Value, comment: &str) {
     workspace.write(path, lines.concat());
 }
 
-/// Writes an `allow` comment above each finding with this code, and asserts that this suppresses
+/// Writes the suggested comment above each finding with this code, and asserts that this suppresses
 /// it. Also asserts that no fix offers to write the comment.
 fn assert_suppressible_only_by_hand(workspace: &Example, code: &str) {
     let found = findings(workspace, &["--only", code]);
     assert!(!found.is_empty(), "{code}");
     for finding in found {
         assert_eq!(finding["fixes"], Value::Array(Vec::new()));
-        insert_comment(
-            workspace,
-            &finding,
-            &format!("# gantrycd-ls: allow {code}\n"),
-        );
+        let comment = finding["group"]["allow"][0].as_str().unwrap();
+        insert_comment(workspace, &finding, &format!("{comment}\n"));
     }
     assert_eq!(harms(workspace, &["--only", code]), NO_FINDINGS);
 }
@@ -172,7 +169,8 @@ fn suppress_in_consumer_by_hand(workspace: &Example) {
     let only = ["--only", "breaks-reader"];
     let fixes = findings(workspace, &only)[0]["fixes"].to_string();
     assert!(!fixes.contains("Suppress"), "{fixes}");
-    let comment = "# gantrycd-ls: allow breaks-reader\nlocals {";
+    let comment =
+        "# gantrycd-ls: allow breaks-reader live/account/output.* delete for live/web\nlocals {";
     replace(workspace, "live/web/remote.tf", "locals {", comment);
     assert_eq!(harms(workspace, &only), NO_FINDINGS);
 }

@@ -34,6 +34,7 @@ mod links;
 mod losses;
 mod moved_stacks;
 mod moves;
+mod named_losses;
 mod new_findings;
 mod one_list;
 mod renamed_moves;
@@ -56,6 +57,7 @@ mod weak_evidence;
 mod work;
 mod workspaces;
 
+use std::cmp::Reverse;
 use std::fs;
 use std::ops::Deref;
 
@@ -249,6 +251,48 @@ impl Repository {
     fn action_titles(&self, file: &str) -> String {
         let actions = TestEditor::start(self.root()).code_actions(file, WHOLE_FILE, None);
         Value::from_iter(actions.iter().map(|it| it["title"].clone())).to_string()
+    }
+
+    /// Appends the `allow` comments that the text report suggests to the file that it names.
+    #[track_caller]
+    fn accept_from_report(&self) {
+        let report = self.run("check --since=HEAD").out;
+        let mut file = None;
+        for line in report.lines().map(str::trim) {
+            if line.contains("if this is intended") {
+                file = line.rsplit('`').nth(1);
+            } else if line.starts_with("# gantrycd-ls: allow") {
+                let file = file.expect("the report names a file");
+                self.write(file, format!("{}{line}\n", self.read(file)));
+            }
+        }
+        assert!(file.is_some(), "{report}");
+    }
+
+    /// Takes the quick fix in `file` that writes an `allow` comment there, and saves the result.
+    #[track_caller]
+    fn accept_in_editor(&self, file: &str) {
+        let mut editor = TestEditor::start(self.root());
+        editor.open(file);
+        let actions = editor.code_actions(file, WHOLE_FILE, None);
+        let accepts = |it: &&Value| it["edit"].to_string().contains("gantrycd-ls: allow");
+        let fix = actions.iter().find(accepts);
+        let fix = fix.unwrap_or_else(|| panic!("no fix writes a comment: {actions:?}"));
+        let edits = fix["edit"]["changes"][editor.uri(file)].as_array().unwrap();
+        let range = [
+            "/start/line",
+            "/start/character",
+            "/end/line",
+            "/end/character",
+        ];
+        let mut edits = Vec::from_iter(edits.iter().map(|edit| {
+            let number = |path| edit["range"].pointer(path).unwrap().as_u64().unwrap() as u32;
+            (range.map(number), edit["newText"].as_str().unwrap())
+        }));
+        // Apply the edits from last to first, so that their ranges stay valid.
+        edits.sort_by_key(|(range, _)| Reverse(*range));
+        editor.edit(file, &edits);
+        editor.save(file);
     }
 
     /// Replaces a stack's account ID with an AWS profile, which makes its account unknown.

@@ -118,6 +118,7 @@ const ANALYSIS_FOLDERS: &[&str] = &[
     "revision",
     "merge",
     "coverage",
+    "losses",
 ];
 
 /// The layers within `engine/checks`, from lowest to highest.

@@ -25,7 +25,7 @@ use gantrycd_claims::{RowRef, is_linked_by_state};
 use gantrycd_identity::{Mode, ResourceType};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
-use gantrycd_plan::{ExceededLimits, GapReason, GivenValues, LazyStack, Limited};
+use gantrycd_plan::{DELETE, ExceededLimits, GapReason, GivenValues, LazyStack, Limited};
 use rayon::prelude::*;
 use serde::{Deserialize, Serialize};
 
@@ -62,9 +62,9 @@ pub enum ValueEffect {
     Fails(StackId, Location),
     Removes {
         row: RowRef,
-        /// Whether the instance disappears from `count` or `for_each`. Otherwise, the object is
-        /// replaced.
-        is_dropped: bool,
+        /// The argument that forces replacement, or [`DELETE`] if the instance disappears from
+        /// `count` or `for_each`.
+        cause: Box<str>,
     },
 }
 
@@ -103,9 +103,9 @@ pub(crate) fn find_value_harms(
     }
     harms.retain_mut(|harm| match harm.effect {
         ValueEffect::Fails(..) => true,
-        ValueEffect::Removes { row, is_dropped } => {
+        ValueEffect::Removes { row, ref cause } => {
             harm.is_small = !holds_data_or_has_consumers(snapshot, row);
-            is_dropped || !harm.is_small
+            **cause == *DELETE || !harm.is_small
         }
     });
     harms.sort_unstable();

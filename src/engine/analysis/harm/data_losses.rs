@@ -11,9 +11,11 @@
 use std::collections::BTreeSet;
 
 use gantrycd_claims::RowRef;
+use gantrycd_identity::ResourceType;
 use rayon::prelude::*;
 
 use crate::harm::overview::stack_moves;
+use crate::model::NamedLoss;
 use crate::snapshot::Snapshot;
 
 /// Lists the resource instances that lose their data outside of a known move. Deletions are usually
@@ -42,4 +44,18 @@ fn list_named_moves(snapshot: &Snapshot) -> BTreeSet<RowRef> {
         moving.extend(named.map(|object| found.old_row(object)));
     }
     moving
+}
+
+/// Names what a resource instance's own stack loses when its object is removed.
+pub fn name_row_loss(snapshot: &Snapshot, row: RowRef) -> NamedLoss {
+    let (address, change) = (snapshot.address(row), &snapshot.row(row).change);
+    NamedLoss {
+        stack: row.stack,
+        address: address.to_string(),
+        action: change.action,
+        causes: change.list_causes().into_iter().map(Box::from).collect(),
+        is_cause_assumed: false,
+        has_content: ResourceType::find(&address.resource_type).has_content(),
+        consumers: Vec::new(),
+    }
 }

@@ -22,7 +22,6 @@ use std::mem::take;
 use gantrycd_base::limits::Limit;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::{Address, ProviderRules};
-use gantrycd_inputs::config::{AllowComment, ConfigFile};
 use gantrycd_inputs::project::{NodeId, OtherClaim, StackId, StateAddress, is_editable};
 use gantrycd_language::eval::Location;
 use gantrycd_plan::moves::{
@@ -33,11 +32,12 @@ use gantrycd_plan::{LazyStack, Limited};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::abandoned_states::{find_abandoned_copy, is_one_of_several_sources};
+use super::data_losses::name_row_loss;
 use super::origins::is_removed_in_base;
 use crate::model::TruncatedSearches;
 use crate::scopes::may_share_scope;
 use crate::snapshot::Snapshot;
-use crate::snapshot::added_comments::is_comment_added;
+use crate::snapshot::acceptances::find_acceptance;
 use matching::{Candidate, StacksByNameWord, choose_candidates};
 
 pub use stack_move::StackMove;
@@ -70,16 +70,17 @@ pub(crate) fn find_stack_moves(
 }
 
 /// Whether an `allow` comment accepts that `object` is created again instead of being imported. If
-/// the change under review destroys the object, it has to add the comment too.
+/// the old object is destroyed, the comment has to name it.
 fn is_accepted(snapshot: &Snapshot, found: &StackMove, object: &MovedObject) -> bool {
-    let is_new_loss = || {
-        snapshot.revision.is_some()
-            && object.is_destroyed
-            && !is_removed_in_base(snapshot, found.old_row(object))
-    };
-    object.arrival != DestinationAction::Imported
-        && list_move_comments(snapshot, found.to, &object.new_address)
-            .any(|(file, comment)| is_comment_added(snapshot, file, comment) || !is_new_loss())
+    let row = found.old_row(object);
+    if object.arrival == DestinationAction::Imported {
+        return false;
+    }
+    if !object.is_destroyed {
+        return allows_new_object(snapshot, found.to, &object.new_address);
+    }
+    let is_new = snapshot.revision.is_some() && !is_removed_in_base(snapshot, row);
+    find_acceptance(snapshot, &name_row_loss(snapshot, row), is_new).is_ok()
 }
 
 /// Whether an object may be leaving `stack` without a known destination. If other fingerprints have
@@ -437,22 +438,16 @@ fn may_be_one_stack(snapshot: &Snapshot, from: StackId, to: StackId) -> bool {
 /// Whether an `allow` comment accepts that the resource creates a new object instead of importing
 /// the old one.
 pub(crate) fn allows_new_object(snapshot: &Snapshot, stack: StackId, address: &Address) -> bool {
-    list_move_comments(snapshot, stack, address)
-        .next()
-        .is_some()
-}
-
-fn list_move_comments<'a>(
-    snapshot: &'a Snapshot,
-    stack: StackId,
-    address: &Address,
-) -> impl Iterator<Item = (&'a ConfigFile, &'a AllowComment)> + use<'a> {
-    let locations = declaration_locations(snapshot, stack, address).into_iter();
-    let lines = locations.filter_map(|it| Some((&**snapshot.file(&it.path)?, it.span.start)));
-    lines.flat_map(|(file, offset)| {
-        let comments = file.find_allow_comments(UNFINISHED_MOVE, offset);
-        comments.map(move |comment| (file, comment))
-    })
+    declaration_locations(snapshot, stack, address)
+        .iter()
+        .any(|line| {
+            let mut files = snapshot.file(&line.path).into_iter();
+            files.any(|it| {
+                it.find_allow_comments(UNFINISHED_MOVE, line.span.start)
+                    .count()
+                    > 0
+            })
+        })
 }
 
 /// Returns the source locations that lead to a resource: the Terragrunt unit if it has a `source`,

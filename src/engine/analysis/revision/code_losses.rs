@@ -203,7 +203,7 @@ fn list_rows<'a>(
 }
 
 /// Whether comparing a resource instance with the state leaves open that its object is lost.
-fn is_undecided(row: &ResolvedRow) -> bool {
+pub(crate) fn is_undecided(row: &ResolvedRow) -> bool {
     row.change.action == Action::Unknown
         || row.change.reason() == Some(PlanReason::PreventDestroy)
         || row.change.action != Action::Forget

@@ -1,7 +1,7 @@
 //! Tells the `allow` comments that a change adds from those that it merely keeps, moves or touches.
 //!
 //! ```hcl
-//! name = "orders-v3" # gantrycd-ls: allow data-loss
+//! name = "orders-v3" # gantrycd-ls: allow data-loss shop/aws_dynamodb_table.orders name
 //! ```
 //!
 //! If this line said `"orders-v2"` before, a diff shows the comment as added too, although it was
@@ -18,7 +18,7 @@ use gantrycd_language::eval::Location;
 use super::edited_texts::{EditedTexts, list_header_tokens};
 use crate::snapshot::Snapshot;
 
-/// The header of the block that a comment belongs to, followed by the words of the comment.
+/// The words of a comment. Unless it names a loss, the header of its block comes first.
 type CommentKey = Vec<String>;
 
 /// How often each comment occurs in the changed files.
@@ -59,6 +59,7 @@ fn list_keys(file: Option<&ConfigFile>) -> impl Iterator<Item = CommentKey> {
 fn identify(file: &ConfigFile, comment: &AllowComment) -> CommentKey {
     let source = file.source();
     let block = file.block_at(comment.scope.end.saturating_sub(1));
+    let block = block.filter(|_| comment.names.is_empty());
     let header = block.iter().flat_map(|it| list_header_tokens(file, it));
     let rest_of_file = Span::new(comment.keyword.range().start, source.text().len());
     let words = source.slice(source.first_line(rest_of_file));

@@ -19,7 +19,6 @@ use gantrycd_inputs::project::{NodeId, StackId, StackInput, is_editable};
 use gantrycd_plan::causes::locate_replacing_argument;
 use gantrycd_plan::{Action, PlanReason, Stack, object_noun};
 
-use crate::fixes::forget_fix::can_forget;
 use crate::fixes::keep_fix::is_kept_by_move;
 use crate::model::Finding;
 use crate::model::causes::{ChangeVerb, DeletedBlock, Impact, NamedChange};
@@ -38,14 +37,11 @@ impl Impact {
             it.causing_row()
                 .is_some_and(|row| empties_object(snapshot.claims_of(it), row))
         };
-        let root_cause = root_cause.map(|row| NamedChange::for_row(snapshot, row));
-        let is_deletion = root_cause.as_ref().unwrap_or(&own).deleted.is_some();
         Self {
             stack,
             own,
-            can_add_removed_block: is_deletion && can_forget(snapshot.stacks.plan(stack)),
             is_emptied: conflict.is_some_and(|it| it.harm == Some(Harm::Breaks) && is_emptied(it)),
-            root_cause,
+            root_cause: root_cause.map(|row| NamedChange::for_row(snapshot, row)),
             consumer_nouns: conflict.map_or_default(|it| list_consumer_nouns(snapshot, it)),
         }
     }

@@ -2,25 +2,23 @@
 //! user has decided that the reported effect is acceptable.
 //!
 //! ```hcl
-//! resource "aws_vpc" "main" {
-//!   # gantrycd-ls: allow breaks-reader
-//!   cidr_block = "10.1.0.0/16"
-//! }
+//! # gantrycd-ls: allow same-slot
+//! resource "aws_s3_bucket_policy" "logs" {}
 //! ```
 //!
-//! The comment has no effect on the apply: Terraform still replaces the VPC that another stack
-//! reads.
+//! The comment has no effect on the apply: Terraform still overwrites the other stack's policy.
 
 use std::collections::BTreeSet;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
 use gantrycd_claims::Harm;
-use gantrycd_inputs::config::{ALLOW, ConfigFile};
+use gantrycd_inputs::config::ALLOW;
+use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 
-use super::forget_fix::append_block;
-use super::indent_before;
+use super::forget_fix::{append_block, can_write_blocks_to};
+use super::{indent_before, remove_comment_fix};
 use crate::model::{Edit, Finding, Fix, FixKind};
 
 /// Builds a fix that suppresses a finding with a comment. Checks list it after their real fixes.
@@ -48,11 +46,7 @@ pub(crate) fn allow_fix(
 
 /// Inserts the comment above the innermost argument or block that starts its own line, which keeps
 /// it out of heredocs.
-pub(crate) fn insert_comment(
-    snapshot: &Snapshot,
-    location: &Location,
-    comment: &str,
-) -> Option<Edit> {
+fn insert_comment(snapshot: &Snapshot, location: &Location, comment: &str) -> Option<Edit> {
     let file = snapshot.file(&location.path)?;
     let source = file.syntax()?.source();
     file.items_at(location.span.start)
@@ -66,17 +60,56 @@ pub(crate) fn insert_comment(
         })
 }
 
-/// Appends a `removed` block for each deleted block in `addresses`, with `comment` above it. The
-/// blocks destroy their objects, just as the deletion does.
-pub(crate) fn insert_removed_blocks(
-    file: &ConfigFile,
-    addresses: &BTreeSet<String>,
-    comment: &str,
-) -> Edit {
-    let blocks = addresses.iter().map(|from| {
-        format!(
-            "{comment}\nremoved {{\n  from = {from}\n  lifecycle {{\n    destroy = true\n  }}\n}}"
-        )
-    });
-    append_block(file, &Vec::from_iter(blocks).join("\n\n"))
+/// Chooses the code in a stack's own files above which to accept a loss: the first of `preferred`
+/// that is there, or else its Terragrunt unit or any file. An empty span stands for the whole file.
+pub(crate) fn locate_acceptance(
+    snapshot: &Snapshot,
+    stack: StackId,
+    preferred: [&Location; 2],
+) -> Option<Location> {
+    let stack = snapshot.stacks.get_lazy(stack)?;
+    let unit = stack.unit.iter().map(|it| it.location.clone());
+    let files = stack.module().into_iter().flat_map(|it| &it.files[..]);
+    let files = files.map(|it| Location::new(&it.path, Span::empty_at(0)));
+    let mut places = preferred.into_iter().cloned().chain(unit).chain(files);
+    places.find(|Location { path, .. }| {
+        let is_own = path.parent() == Some(&stack.directory)
+            || snapshot.stacks_given_file(path).eq([stack.id]);
+        is_own
+            && snapshot
+                .file(path)
+                .is_some_and(|it| can_write_blocks_to(snapshot, it))
+    })
+}
+
+/// Writes `comments` at their places and deletes the `replaced` ones, whose reason they take over.
+pub(crate) fn insert_acceptances(
+    snapshot: &Snapshot,
+    comments: &[(&Location, &[String])],
+    replaced: &BTreeSet<Location>,
+) -> Option<Vec<Edit>> {
+    let mut edits = Vec::new();
+    let mut reason = "";
+    for old in replaced {
+        edits.extend(remove_comment_fix(snapshot, old)?.edits);
+        let text = snapshot.source(&old.path)?.slice(old.span);
+        reason = text.find(" -- ").map_or(reason, |start| &text[start..]);
+    }
+    for (place, lines) in comments {
+        let lines: Vec<_> = lines.iter().map(|line| format!("{line}{reason}")).collect();
+        let above = lines
+            .iter()
+            .map(|line| insert_comment(snapshot, place, line));
+        match above
+            .collect::<Option<Vec<_>>>()
+            .filter(|_| !place.span.is_empty())
+        {
+            Some(above) => {
+                let text = String::from_iter(above.iter().map(|it| &*it.new_text));
+                edits.push(Edit::new(above[0].location.clone(), text));
+            }
+            None => edits.push(append_block(snapshot.file(&place.path)?, &lines.join("\n"))),
+        }
+    }
+    Some(edits)
 }

@@ -125,5 +125,11 @@ pub(crate) fn remove_comment_fix(snapshot: &Snapshot, location: &Location) -> Op
         span.start = line_start + before.trim_end().len();
     }
     let removed = Location::new(&location.path, Span::new(span.start, span.end));
-    Some(Fix::replacing("Remove the ignore comment", removed, ""))
+    let is_allow = source.slice(location.span).starts_with("gantrycd-ls");
+    let name = if is_allow { "`allow`" } else { "ignore" };
+    Some(Fix::replacing(
+        format!("Remove the {name} comment"),
+        removed,
+        "",
+    ))
 }

@@ -97,9 +97,6 @@ pub(crate) struct Impact {
     pub(crate) consumer_nouns: Vec<Box<str>>,
     /// Whether the removed object is replaced by an empty one with the same ID.
     pub(crate) is_emptied: bool,
-    /// Whether a block was deleted, and the stack's version of Terraform or OpenTofu accepts a
-    /// `removed` block in its place.
-    pub(crate) can_add_removed_block: bool,
 }
 
 impl Impact {

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{NamedLoss, Snapshot};
 use gantrycd_base::cache::Digest;
 use gantrycd_claims::{Conflict, RowOrStack, RowRef};
 use gantrycd_inputs::project::StackId;
@@ -79,9 +79,11 @@ pub struct Finding {
     /// Whether the finding depends on a stack that may never be deployed. If so, settings can't
     /// raise its severity.
     pub(crate) is_tentative: bool,
-    /// Whether the change under review introduces this destructive finding, so that only an `allow`
-    /// comment from the same change can suppress it.
-    pub(crate) needs_new_comment: bool,
+    /// What an `allow` comment has to name to accept the finding. Empty if nothing is lost.
+    pub losses: Vec<NamedLoss>,
+    /// Whether the change under review introduces the `losses`, so that neither an older comment
+    /// nor a baseline can accept them.
+    pub has_new_losses: bool,
     pub(crate) fix_data: FixData,
     pub(crate) remedy: Remedy,
     /// The symlink through which a stack uses the file, if `location` was rewritten to the
@@ -145,7 +147,8 @@ impl Check {
             moved_stacks: Vec::new(),
             has_custom_severity: false,
             is_tentative: false,
-            needs_new_comment: false,
+            losses: Vec::new(),
+            has_new_losses: false,
             fix_data: FixData::None,
             remedy: Remedy::Plain,
             link: None,

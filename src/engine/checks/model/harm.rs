@@ -5,7 +5,7 @@
 //! reads, the conflict has two *parties*: `network` is the cause and `app` is the affected
 //! consumer. The conflict's `Harm` says what happens to the consumer.
 
-use gantrycd_analysis::{Snapshot, UNFINISHED_MOVE};
+use gantrycd_analysis::{NamedLoss, Snapshot, UNFINISHED_MOVE};
 use gantrycd_claims::{
     AffectedConsumers, ClaimIndex, Conflict, ConflictSubject, Duplicate, Harm, ObjectKey,
     RowOrStack, WaitReason,
@@ -46,12 +46,16 @@ impl Finding {
         conflict.is_some_and(|it| !it.is_mutual() && it.causes.contains(&party))
     }
 
+    /// Whether the finding is about objects that move between stacks.
+    pub(crate) fn is_move(&self) -> bool {
+        let subject = self.conflict.as_ref().map(|it| &it.subject);
+        matches!(subject, Some(ConflictSubject::Move { .. }))
+    }
+
     /// Whether the finding is about a single object moving between stacks. When several objects
     /// move, each needs its own comment in the new stack.
     pub(crate) fn is_single_move(&self) -> bool {
-        self.conflict.as_ref().is_some_and(|it| {
-            matches!(it.subject, ConflictSubject::Move { .. }) && it.parties().count() == 2
-        })
+        self.is_move() && self.conflict.iter().any(|it| it.parties().count() == 2)
     }
 
     /// Whether the finding is more serious than a plain duplicate, where stacks just overwrite each
@@ -68,6 +72,10 @@ impl Finding {
             codes::ABANDONED_STATE,
         ];
         self.harm() >= Some(Harm::Breaks) || losses.contains(&self.code)
+    }
+
+    pub(crate) fn is_requested(&self) -> bool {
+        self.losses.iter().any(NamedLoss::is_requested)
     }
 
     /// Returns the effect that the next apply has on another stack. For a missing output, this is

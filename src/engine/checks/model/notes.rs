@@ -76,7 +76,6 @@ impl FindingNote {
             NoteVisibility::All
             | NoteVisibility::Essential
             | NoteVisibility::Caveat
-            | NoteVisibility::Acceptance
             | NoteVisibility::Reports => true,
             NoteVisibility::OnlyReports => output == NoteVisibility::Reports,
             NoteVisibility::Messages | NoteVisibility::ProblemSummaries => {
@@ -102,8 +101,6 @@ pub(crate) enum NoteVisibility {
     /// Shown only in full reports. Covers the part of a `Messages` note that the related locations
     /// don't convey.
     OnlyReports,
-    /// Says how to accept a problem. Reports always show it, while editors offer a quick fix.
-    Acceptance,
     /// Shown only in the single-line message. Used for facts that reports show as a related
     /// location, or that human readers don't need.
     Messages,

@@ -24,6 +24,8 @@ pub struct Text {
     pub label: Option<String>,
     /// Consequences, details and caveats.
     pub notes: Vec<FindingNote>,
+    /// How to accept the loss. Reports show this after the notes, while editors offer a quick fix.
+    pub acceptance: Option<AcceptanceNote>,
     /// Tells the user what to do.
     pub help: Option<Help>,
     /// Other locations that help explain the finding.
@@ -40,8 +42,12 @@ impl Text {
         let notes = self
             .notes_for(NoteVisibility::Messages)
             .map(|note| format!("Note: {note}"));
+        let acceptance = self.acceptance.iter().map(|it| {
+            let comments = Vec::from_iter(it.comments.iter().map(quote)).join(" and ");
+            format!("Note: {} {comments}", it.instruction)
+        });
         let help = self.help().map(|help| format!("Help: {help}"));
-        let parts = once(start).chain(notes).chain(help);
+        let parts = once(start).chain(notes).chain(acceptance).chain(help);
         parts.map(end_sentence).collect::<Vec<_>>().join(" ")
     }
 
@@ -55,7 +61,10 @@ impl Text {
             .help
             .iter()
             .map(|help| format!("help: {}", help.describe(medium)));
-        let lines: Vec<_> = start.chain(notes).chain(help).collect();
+        let acceptance = self.acceptance.iter().filter(|_| medium == Medium::Report);
+        let acceptance =
+            acceptance.map(|it| format!("note: {}\n{}", it.instruction, it.comments.join("\n")));
+        let lines: Vec<_> = start.chain(notes).chain(acceptance).chain(help).collect();
         lines.join("\n")
     }
 
@@ -112,16 +121,18 @@ impl Text {
             .extend(notes.map(|note| FindingNote { visibility, ..note }));
     }
 
-    /// Replaces the note that says how to accept the finding.
-    pub(crate) fn set_acceptance(&mut self, note: Option<String>) {
-        (self.notes).retain(|it| it.visibility != NoteVisibility::Acceptance);
-        self.add_notes(NoteVisibility::Acceptance, note);
-    }
-
     /// Adds a note that explains why the finding may be wrong.
     pub fn add_caveat(&mut self, note: impl Into<FindingNote>) {
         self.add_notes(NoteVisibility::Caveat, [note]);
     }
+}
+
+/// The `allow` comments that accept a loss, and the words that introduce them.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct AcceptanceNote {
+    /// A clause that ends with a colon.
+    pub instruction: String,
+    pub comments: Vec<String>,
 }
 
 /// A secondary location that helps explain a finding.

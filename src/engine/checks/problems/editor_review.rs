@@ -50,6 +50,7 @@ impl EditorReview {
             gaps,
             older_callers,
             checkout,
+            ..
         } = review;
         let new = findings.iter().filter(|it| it.is_new).map(|it| &it.finding);
         let mut edits: HashMap<_, _> = anchor_at_edits(&snapshot, new)

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{MAX_NAMES, capitalize, describe_stacks, describe_stacks_up_to, quote};
-use gantrycd_claims::{ConflictSubject, Harm};
+use gantrycd_claims::Harm;
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;
 
@@ -19,9 +19,8 @@ use super::summary::{MessageKind, describe_problem, sort_worst_first};
 use crate::evidence::acceptance::Acceptance;
 use crate::evidence::anchors::{Anchor, Role};
 use crate::evidence::sides::FindingGroup;
-use crate::model::causes::{ChangeVerb, Impact};
 use crate::model::steps::{Add, Backend, Recipe, Step, TakeFix};
-use crate::model::{Finding, Fix, RelatedLocation, Severity, Text, codes};
+use crate::model::{AcceptanceNote, Finding, Fix, RelatedLocation, Severity, Text, codes};
 use crate::run::moved_objects::is_resolved_by_move;
 
 const DELETED_HERE: &str = "the block was deleted here";
@@ -50,7 +49,7 @@ impl<'a> Problem<'a> {
     pub fn for_part(part: FindingGroup<'a>) -> Self {
         let mut problem = Self::at(Anchor::own(part.main), vec![part]);
         // The larger problem already says how to accept all of its parts.
-        problem.text.set_acceptance(None);
+        problem.text.acceptance = None;
         problem
     }
 
@@ -151,62 +150,33 @@ impl<'a> Problem<'a> {
         self.acceptance.as_ref()?.to_fix(snapshot)
     }
 
-    /// Says how to accept the problem if it may be intended. Call this once its location is final.
-    pub(super) fn offer_acceptance(&mut self, snapshot: &Snapshot) {
-        if !self.may_be_intended() {
-            // Withdraw the finding's own note, which can't know about the rest of the problem.
-            if self.main().is_data_loss() {
-                self.text.set_acceptance(None);
-            }
-            return;
-        }
-        self.acceptance = Acceptance::find(snapshot, &self.anchors);
-        // "This line" would be ambiguous in a message that shows several.
-        let shown = self.text.related.is_empty().then_some(&self.location);
-        let note = match &self.acceptance {
-            Some(acceptance) => Some(acceptance.describe(snapshot, shown)),
-            None if self.main().is_data_loss() => {
-                Some("if this is intended, pass `--exclude data-loss` for this change".to_owned())
-            }
-            None => None,
-        };
-        self.text.set_acceptance(note);
+    /// Returns the comments that accept the problem. A note needs none to pass the check, so they
+    /// are only shown for one with `--details`, or if the user has tried to suppress it.
+    pub fn acceptance_note(&self, has_details: bool) -> Option<&AcceptanceNote> {
+        let is_tried = (self.acceptance.as_ref()).is_some_and(|it| !it.unnamed.is_empty());
+        let is_wanted = has_details || is_tried || self.severity >= Severity::Warning;
+        self.text.acceptance.as_ref().filter(|_| is_wanted)
     }
 
-    /// Whether the problem loses data, or comes from an edit that breaks other stacks in a way that
-    /// they can recover from. For milder impacts, the check offers its own suppression fix.
-    fn may_be_intended(&self) -> bool {
-        let findings = || self.anchors.iter().map(|anchor| anchor.finding);
+    /// Says how to accept the problem's losses. Call this once its location is final.
+    pub(super) fn offer_acceptance(&mut self, snapshot: &Snapshot) {
         // An object that another stack also manages isn't this stack's to give up, and neither is
         // one in someone else's state.
-        let is_in_other_state = |it: &Finding| {
-            matches!(
-                it.text.step(),
-                Some(Step::Backend(Backend::RestoreAddress(_)))
-            )
+        let is_foreign = |it: &Finding| {
+            it.is_loss_of_shared_object()
+                || matches!(
+                    it.text.step(),
+                    Some(Step::Backend(Backend::RestoreAddress(_)))
+                )
         };
-        if findings().any(|it| it.is_loss_of_shared_object() || is_in_other_state(it)) {
-            return false;
-        }
-        let changes_value = |it: &Finding| {
-            matches!(
-                it.conflict.as_ref().map(|it| &it.subject),
-                Some(ConflictSubject::OutputValue(_) | ConflictSubject::PassedValue)
-            )
-        };
-        let mut failing = findings().filter(|it| it.severity >= Severity::Warning);
-        if failing.any(|it| it.is_data_loss() || changes_value(it)) {
-            return true;
-        }
-        let change = self.anchors[0].impact().map(Impact::first);
-        change.is_some_and(|change| {
-            let is_replacement =
-                change.verb == ChangeVerb::Replace && self.main().harm() > Some(Harm::Overwrites);
-            (self.is_summary() || is_replacement)
-                && change.deleted.is_none()
-                && change.verb != ChangeVerb::Create
-                && !self.main().is_about_order()
-        })
+        // Leave the notes next to a warning visible.
+        let least = self.main().severity.min(Severity::Warning);
+        let unanchored = self.findings().map(Anchor::own);
+        let mut anchors: Vec<_> = self.anchors.iter().cloned().chain(unanchored).collect();
+        anchors.retain(|it| it.finding.is_destructive() && it.finding.severity >= least);
+        self.acceptance = Acceptance::find(snapshot, &anchors, &self.location)
+            .filter(|_| !self.findings().any(is_foreign));
+        self.text.acceptance = self.acceptance.as_ref().map(|it| it.to_note(snapshot));
     }
 
     /// Prefixes the title with the stack's name if several stacks use the file, to make clear whose

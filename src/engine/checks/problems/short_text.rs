@@ -73,8 +73,7 @@ impl Text {
     }
 
     /// Picks the notes for a report: the consequences, then the caveats, then the details. The
-    /// assumption that the base revision is deployed is left to the report's summary. The note on
-    /// how to accept the problem comes last, and is never dropped.
+    /// assumption that the base revision is deployed is left to the report's summary.
     pub fn short_notes(&self, detail: Option<String>) -> Vec<String> {
         let (mut worst, others) = self.split_consequences(Medium::Report);
         let mut others = others.into_iter().peekable();
@@ -95,8 +94,6 @@ impl Text {
                 NoteVisibility::Reports | NoteVisibility::OnlyReports
             )
         });
-        let mut notes = self.notes.iter();
-        let acceptance = notes.find(|note| note.visibility == NoteVisibility::Acceptance);
         [worst, caveats]
             .into_iter()
             .filter(|parts| !parts.is_empty())
@@ -106,7 +103,6 @@ impl Text {
             .chain(detail)
             .filter(|note| self.related.first().is_none_or(|it| it.message != *note))
             .take(MAX_REPORT_NOTES)
-            .chain(acceptance.map(|note| note.whole().to_string()))
             .collect()
     }
 

@@ -115,6 +115,7 @@ pub(super) fn describe_problem(anchors: &[Anchor]) -> (Text, MessageKind) {
         title: summary.title(),
         label: Some(summary.label()),
         notes: Vec::new(),
+        acceptance: None,
         help: summary.help(),
         related: summary.related(),
     };
@@ -235,16 +236,26 @@ impl<'a> ProblemSummary<'a> {
         self.root_causes.iter().map(|(stack, _)| *stack).collect()
     }
 
-    /// Returns the verb for the root causes, conjugated to agree with the number of causing stacks.
+    /// Whether the title is about lost data, and that isn't limited to the root causes.
+    fn has_further_losses(&self) -> bool {
+        let losses = self.parts.iter().filter(|(it, _)| it.is_data_loss());
+        self.parts[0].0.is_data_loss() && losses.count() > self.root_causes.len()
+    }
+
+    /// Returns the verb for the root causes.
     fn verb(&self) -> String {
+        self.conjugate(match self.first().verb {
+            ChangeVerb::Change if self.root_causes_are_parents() => ChangeVerb::Replace,
+            verb => verb,
+        })
+    }
+
+    /// Makes a verb agree with the number of causing stacks.
+    fn conjugate(&self, verb: ChangeVerb) -> String {
         let ending = if self.causing_stacks().len() == 1 {
             "s"
         } else {
             ""
-        };
-        let verb = match self.first().verb {
-            ChangeVerb::Change if self.root_causes_are_parents() => ChangeVerb::Replace,
-            verb => verb,
         };
         format!("{}{ending}", verb.infinitive())
     }
@@ -266,6 +277,17 @@ impl<'a> ProblemSummary<'a> {
         for (stack, root_cause) in &self.root_causes {
             objects.add_change(*stack, root_cause);
         }
+        let mut verb = self.verb();
+        if self.has_further_losses() {
+            // A replacement destroys its object too, so one verb covers them all.
+            objects = ObjectList::default();
+            for (_, impact) in self.parts.iter().filter(|(it, _)| it.is_data_loss()) {
+                objects.add_change(impact.stack, &impact.own);
+                if impact.own.verb != self.first().verb {
+                    verb = self.conjugate(ChangeVerb::Destroy);
+                }
+            }
+        }
         let things = match objects.noun_count() {
             1 | 2 => objects.describe(),
             _ => count_noun(objects.len(), "resource"),
@@ -274,7 +296,6 @@ impl<'a> ProblemSummary<'a> {
             1 => "The next apply".to_owned(),
             count => format!("The next applies in {count} stacks"),
         };
-        let verb = self.verb();
         let consumers = self.effects.stacks();
         let who = match consumers.len() {
             0..=2 => describe_stacks(consumers.iter()),
@@ -346,17 +367,21 @@ impl<'a> ProblemSummary<'a> {
 
     /// Describes the changes that the title leaves out, with one sentence per verb.
     fn describe_cascaded_changes(&self) -> Vec<String> {
-        let mut by_verb: BTreeMap<ChangeVerb, ObjectList> = BTreeMap::new();
+        let mut by_verb: BTreeMap<ChangeVerb, (ObjectList, BTreeSet<_>)> = BTreeMap::new();
         for (_, impact) in &self.parts {
             if impact.root_cause.is_some() || impact.own.verb != self.first().verb {
-                by_verb
-                    .entry(impact.own.verb)
-                    .or_default()
-                    .add_change(impact.stack, &impact.own);
+                let (objects, names) = by_verb.entry(impact.own.verb).or_default();
+                objects.add_change(impact.stack, &impact.own);
+                names.insert(&impact.own.name);
             }
         }
-        let sentences = by_verb.iter().map(|(verb, objects)| {
-            format!("this also {}s {}", verb.infinitive(), objects.describe())
+        let sentences = by_verb.into_iter().map(|(verb, (objects, names))| {
+            let things = if self.has_further_losses() {
+                join_briefly(names.len(), names)
+            } else {
+                objects.describe()
+            };
+            format!("this also {}s {things}", verb.infinitive())
         });
         sentences.collect()
     }

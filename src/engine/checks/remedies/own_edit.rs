@@ -61,6 +61,9 @@ impl<'a> EditEvidence<'a> {
     /// Replaces the finding's advice and withdraws its state-changing fixes where the evidence
     /// doesn't support them. `is_new` says whether the user's change introduces the finding.
     pub(super) fn confirm(&self, finding: &mut Finding, is_new: bool) {
+        if finding.is_requested() {
+            return finding.text.set_step(Investigate::Requested);
+        }
         if let Some(Step::Revise(revise)) = finding.text.step()
             && let Some(fallback) = self.find_fallback(revise, finding, is_new)
         {
@@ -157,7 +160,7 @@ fn require_proof(snapshot: &Snapshot, finding: &mut Finding) {
             }
             MissingProof::OtherState(stack) => {
                 finding.text.set_step(Backend::RestoreAddress(stack));
-                finding.text.set_acceptance(None);
+                finding.text.acceptance = None;
             }
         }
     }

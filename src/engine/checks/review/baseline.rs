@@ -98,7 +98,8 @@ impl Baseline {
         write().map_err(|error| format!("cannot write the baseline {}: {error}", path.display()))
     }
 
-    /// Removes the findings that the baseline accepts, except for errors about apply order.
+    /// Removes the findings that the baseline accepts, except for errors about apply order and
+    /// losses that the change under review introduces.
     ///
     /// Returns `true` if an accepted finding may affect additional consumers, which the baseline is
     /// too old to detect.
@@ -111,7 +112,7 @@ impl Baseline {
                     .iter()
                     .any(|it| self.fingerprints.contains(it));
             is_uncertain |= is_known && self.conflicts.is_none() && has_unhashed_consumers(finding);
-            !is_known || finding.stops_apply()
+            !is_known || finding.stops_apply() || finding.has_new_losses && finding.is_destructive()
         });
         is_uncertain
     }

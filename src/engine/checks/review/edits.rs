@@ -4,15 +4,14 @@
 //! ```hcl
 //! provider "aws" {
 //!   default_tags {
-//!     # gantrycd-ls: allow breaks-reader
 //!     tags = { Tier = "core" }
 //!   }
 //! }
 //! ```
 //!
 //! Changing this default tag can make another stack's data source lookup come up empty, but the
-//! finding is at a VPC that the user hasn't touched. The problem is therefore shown at the tag,
-//! where an `allow` comment can also suppress it.
+//! finding is at a VPC that the user hasn't touched. The problem is therefore shown at the tag.
+//! Unless the problem is destructive, an `allow` comment there suppresses it.
 
 use std::collections::HashSet;
 use std::ptr;
@@ -59,7 +58,8 @@ pub(super) fn drop_accepted_edits(snapshot: &Snapshot, findings: &mut Vec<Review
         }
         let edits = find_edits(snapshot, &sides);
         if !edits.is_empty() && edits.iter().all(|edit| is_accepted_for(snapshot, edit)) {
-            accepted.extend(sides.findings().map(ptr::from_ref));
+            let harmless = sides.findings().filter(|it| !it.is_destructive());
+            accepted.extend(harmless.map(ptr::from_ref));
         }
     }
     findings.retain(|it| !accepted.contains(&ptr::from_ref(&it.finding)));
@@ -73,6 +73,7 @@ fn list_problems<'a>(
         // A required apply order results from edits in two stacks, so it stays in the stack that
         // has to wait.
         .filter(|finding| !finding.is_about_order() && !finding.is_merge_advice())
+        .filter(|finding| !finding.is_requested())
         .filter(|finding| is_cross_stack(finding) || finding.severity >= Severity::Warning);
     FindingGroup::by_subject(snapshot, relevant)
 }

@@ -1,23 +1,20 @@
 //! Decides whether `gantrycd-ls: allow` comments suppress ("accept") a finding.
 //!
-//! One finding can be shown in several places, such as the resource block, a module call that leads
-//! to it, or the variable that caused the change. Each place is an [`Anchor`] where a comment can
-//! go, so the user can write it above whichever line shows the problem:
+//! A destructive finding is only accepted by comments that name each of its losses.
+//!
+//! Any other finding can be shown in several places, such as the resource block, a module call that
+//! leads to it, or the variable that caused the change. Each place is an [`Anchor`] where a comment
+//! can go, so the user can write it above whichever line shows the problem:
 //!
 //! ```hcl
-//! resource "aws_kinesis_stream" "events" {
-//!   # gantrycd-ls: allow breaks-reader
-//!   count = 0
-//! }
+//! # gantrycd-ls: allow same-slot
+//! module "policy" { source = "../modules/policy" }
 //! ```
 //!
 //! A finding can involve several *parties* (resource instances or stacks). A comment on a module
 //! call or a cause only applies to the party there, so each of them needs its own.
-//!
-//! A comment accepts one change. If the change under review introduces a destructive finding, the
-//! comments that the base revision already has don't count.
 
-use gantrycd_analysis::{Snapshot, is_comment_added};
+use gantrycd_analysis::{Snapshot, find_acceptance, is_comment_added};
 use gantrycd_claims::{AffectedConsumers, ConflictSubject, RowOrStack};
 use gantrycd_inputs::config::{AllowComment, ConfigFile};
 use gantrycd_inputs::project::StackId;
@@ -26,12 +23,15 @@ use gantrycd_language::eval::Location;
 use super::ignored_calls::{ignorable_conflict, is_ignored_at_call};
 use crate::evidence::anchors::{Anchor, Role};
 use crate::evidence::calls::is_shown_at_calls;
-use crate::model::{Finding, codes};
+use crate::model::Finding;
 
 /// Whether comments suppress the finding entirely.
 pub(crate) fn is_accepted(snapshot: &Snapshot, finding: &Finding) -> bool {
-    // A duplicate can't be suppressed if an apply destroys or renames its object.
-    if finding.is_loss_of_shared_object() {
+    let is_named = |loss| find_acceptance(snapshot, loss, finding.has_new_losses).is_ok();
+    if !finding.losses.is_empty() && finding.losses.iter().all(is_named) {
+        return true;
+    }
+    if finding.is_destructive() {
         return false;
     }
     is_accepted_at_block(snapshot, finding)
@@ -47,10 +47,8 @@ pub(crate) fn is_accepted(snapshot: &Snapshot, finding: &Finding) -> bool {
 /// reported for its other parties.
 pub(crate) fn is_accepted_for(snapshot: &Snapshot, anchor: &Anchor) -> bool {
     let finding = anchor.finding;
-    if finding.is_loss_of_shared_object() {
-        return false;
-    }
     match anchor.role {
+        _ if finding.is_destructive() => false,
         Role::Cause(site) => has_comment_at_cause(snapshot, finding, site.party),
         Role::Call(call) => {
             has_comment(snapshot, anchor)
@@ -64,6 +62,7 @@ pub(crate) fn is_accepted_for(snapshot: &Snapshot, anchor: &Anchor) -> bool {
 pub(super) fn may_be_accepted_elsewhere(finding: &Finding) -> bool {
     finding.causes.locations().next().is_some()
         || finding.causes.deleted.is_some()
+        || !finding.losses.is_empty()
         || finding.asks_for_scope()
         || list_consumers(finding).is_some()
         || find_other_side(finding).is_some()
@@ -148,18 +147,15 @@ fn is_accepted_at_other_side(snapshot: &Snapshot, finding: &Finding) -> bool {
         .iter()
         .map(|related| &related.location)
         .chain(&backend)
-        .any(|line| has_new_comment_beside(snapshot, &[finding.code], line))
+        .any(|line| has_new_comment_beside(snapshot, finding.code, line))
 }
 
 /// Returns the other stack if the finding is one of a pair that describes the same move, shared
 /// state or lack of an owner from both sides.
 fn find_other_side(finding: &Finding) -> Option<StackId> {
     let conflict = finding.conflict.as_ref()?;
-    if !matches!(
-        conflict.subject,
-        ConflictSubject::State | ConflictSubject::NoOwner
-    ) && !finding.is_single_move()
-    {
+    let subjects = [ConflictSubject::State, ConflictSubject::NoOwner];
+    if !finding.is_single_move() && !subjects.contains(&conflict.subject) {
         return None;
     }
     let mut others = conflict
@@ -175,59 +171,32 @@ pub(crate) fn locate_backend(snapshot: &Snapshot, stack: StackId) -> Option<Loca
 }
 
 fn has_comment(snapshot: &Snapshot, anchor: &Anchor) -> bool {
-    let mut lines = anchor.list_lines(snapshot);
-    lines.extend(list_formerly_edited_lines(snapshot, anchor));
-    lines
-        .iter()
-        .any(|line| is_allowed_at(snapshot, anchor.finding, line))
-}
-
-/// Lists the commented lines in the block of a loss that is already pending in the base revision.
-/// The diff no longer shows which line caused it, so a comment on any of them has to count.
-fn list_formerly_edited_lines(snapshot: &Snapshot, anchor: &Anchor) -> Vec<Location> {
-    let finding = anchor.finding;
-    let is_pending =
-        snapshot.revision.is_some() && finding.is_destructive() && !finding.needs_new_comment;
-    let block = (is_pending && !anchor.location.span.is_empty())
-        .then(|| snapshot.block_at(&anchor.location))
-        .flatten()
-        .filter(|it| anchor.is_own() || it.header_location() == anchor.location);
-    let Some(block) = block else {
-        return Vec::new();
-    };
-    let comments = block.file.allow_comments().iter();
-    comments
-        .filter(|it| block.block().span.contains(it.keyword))
-        .map(|it| Location::new(&block.file.path, it.keyword))
-        .collect()
+    let lines = anchor.list_lines(snapshot);
+    (lines.iter()).any(|line| is_allowed_at(snapshot, anchor.finding, line))
 }
 
 fn is_allowed_at(snapshot: &Snapshot, finding: &Finding, line: &Location) -> bool {
-    let is_deletion =
-        line.span.is_empty() && (finding.conflict.is_some() || finding.is_data_loss());
-    let codes = list_codes(finding, is_deletion);
-    if is_deletion {
+    if line.span.is_empty() && finding.conflict.is_some() {
         // When a block is deleted, another one moves up to its line. An existing comment on that
-        // block must not suppress the deletion.
-        return has_new_comment_beside(snapshot, codes, line);
+        // block must not suppress a finding about the deleted one.
+        return has_new_comment_beside(snapshot, finding.code, line);
     }
-    let Some(file) = snapshot.file(&line.path) else {
-        return false;
-    };
-    codes
-        .iter()
-        .flat_map(|code| file.find_allow_comments(code, line.span.start))
-        .any(|comment| !finding.needs_new_comment || is_comment_added(snapshot, file, comment))
+    let file = snapshot.file(&line.path);
+    file.is_some_and(|it| {
+        it.find_allow_comments(finding.code, line.span.start)
+            .count()
+            > 0
+    })
 }
 
-/// Whether the user has added an `allow` comment that names one of `codes` next to `line`.
-fn has_new_comment_beside(snapshot: &Snapshot, codes: &[&str], line: &Location) -> bool {
+/// Whether the user has added an `allow` comment that lists `code` next to `line`.
+fn has_new_comment_beside(snapshot: &Snapshot, code: &str, line: &Location) -> bool {
     let Some(file) = snapshot.file(&line.path) else {
         return false;
     };
     file.allow_comments().iter().any(|comment| {
         let mut named = comment.codes.iter().map(|it| file.source().slice(*it));
-        named.any(|code| codes.contains(&code))
+        named.any(|it| it == code)
             && is_beside(file, comment, line.span.start)
             && is_comment_added(snapshot, file, comment)
     })
@@ -247,16 +216,4 @@ fn is_beside(file: &ConfigFile, comment: &AllowComment, offset: u32) -> bool {
                 .lines()
                 .all(|text| text.trim().is_empty() || text.trim_start().starts_with(['#', '/']))
         })
-}
-
-/// Lists the check codes that can be used to suppress a finding. Some breaking changes have two,
-/// because they are reported under a different code once the owning stack has been applied.
-pub(crate) fn list_codes(finding: &Finding, is_deletion: bool) -> &[&'static str] {
-    match finding.conflict.as_ref().map(|it| &it.subject) {
-        Some(ConflictSubject::Output(_)) if is_deletion => {
-            &[codes::BREAKS_READER, codes::MISSING_OUTPUT]
-        }
-        Some(ConflictSubject::FormerObject) => &[codes::BREAKS_READER, codes::DESTROYS_PARENT],
-        _ => std::slice::from_ref(&finding.code),
-    }
 }

@@ -9,26 +9,20 @@ use std::collections::HashMap;
 use gantrycd_analysis::{Snapshot, stack_moves};
 use gantrycd_claims::{ConflictSubject, RowRef};
 
-use super::allow::is_accepted;
 use crate::model::{Finding, Severity};
 
 /// Removes each loss that an equally severe finding covers, provided that the user sees that
-/// finding or has accepted it. `unreported` holds the codes that the caller is going to filter out.
+/// finding. `unreported` holds the codes that the caller is going to filter out.
 pub(super) fn drop_covered_losses(
     snapshot: &Snapshot,
     findings: &mut Vec<Finding>,
     unreported: &[&str],
 ) {
     let mut covered = HashMap::<RowRef, Severity>::new();
-    for finding in findings.iter() {
-        let rows = list_covered_rows(snapshot, finding);
-        if !rows.is_empty()
-            && (!unreported.contains(&finding.code) || is_accepted(snapshot, finding))
-        {
-            for row in rows {
-                let severity = covered.entry(row).or_insert(finding.severity);
-                *severity = finding.severity.max(*severity);
-            }
+    for finding in findings.iter().filter(|it| !unreported.contains(&it.code)) {
+        for row in list_covered_rows(snapshot, finding) {
+            let severity = covered.entry(row).or_insert(finding.severity);
+            *severity = finding.severity.max(*severity);
         }
     }
     findings.retain(|finding| {

@@ -208,11 +208,11 @@ impl FindingStore {
             .extend(std::mem::take(&mut self.files_allowed_elsewhere));
     }
 
-    /// Makes the next `commit` keep the destructive findings that an `allow` comment suppresses.
+    /// Makes the next `commit` keep the losses that an `allow` comment accepts.
     pub(super) fn reveal_accepted_losses(&mut self) {
         self.shows_accepted_losses = true;
         for (path, sources) in &self.by_source {
-            if sources.values().flatten().any(|it| it.is_destructive()) {
+            if sources.values().flatten().any(|it| !it.losses.is_empty()) {
                 self.uncommitted_files.insert(path.clone());
             }
         }
@@ -240,7 +240,8 @@ impl FindingStore {
             let mut shown: Vec<_> = all
                 .clone()
                 .filter(|it| {
-                    self.shows_accepted_losses && it.is_destructive() || !is_accepted(snapshot, it)
+                    self.shows_accepted_losses && !it.losses.is_empty()
+                        || !is_accepted(snapshot, it)
                 })
                 .filter(|it| {
                     self.shows_shared_state_losses && it.is_data_loss()

@@ -34,6 +34,7 @@ use super::finding_store::{FindingSource, FindingStore, FindingsByFile};
 use super::moved_objects::share_help_of_moves;
 use super::settings::{MergedSettings, apply_severity, is_provider_off};
 use super::shared_files::merge_symlinked_findings;
+use crate::evidence::acceptance::name_losses;
 use crate::evidence::outdated_copies::{append_outdated_copies, find_former_owner};
 use crate::evidence::sites::add_cause_sites;
 use crate::evidence::state_age;
@@ -41,6 +42,7 @@ use crate::fixes::generated_code::{add_related_unit, move_to_written_text};
 use crate::model::stack_findings::{MergedFindings, Reporter};
 use crate::model::{Check, CheckScope, Finding, FixData, StackFindings, codes};
 use crate::remedies::{UnreadyStacks, withhold_useless_fetch};
+use crate::rules::comments::unused_ignore;
 use crate::rules::inputs::{syntax, unreadable_file};
 use crate::rules::stacks::breaks_reader;
 
@@ -159,8 +161,7 @@ impl CheckRunner {
         findings
     }
 
-    /// Like [`Self::into_vec`], but includes the destructive findings that an `allow` comment
-    /// suppresses. Only a comparison with the base revision shows whether it was written for them.
+    /// Like [`Self::into_vec`], but includes the losses that an `allow` comment accepts.
     pub(crate) fn into_vec_with_accepted_losses(mut self) -> Vec<Finding> {
         self.store.reveal_accepted_losses();
         self.store.commit(&self.snapshot);
@@ -450,6 +451,11 @@ impl CheckRunner {
             _ => Vec::new(),
         });
         drop_covered_losses(snapshot, &mut findings, &self.unreported);
+        if self.checks.iter().any(|it| it.code == codes::UNUSED_IGNORE) {
+            let all = self.store.all_except(&FindingSource::Workspace);
+            let unused = unused_ignore::check_acceptances(snapshot, all.chain(&findings));
+            findings.extend(self.apply_settings(snapshot, unused));
+        }
         // Don't advise applying a stack that other findings show isn't ready. When there is a base
         // revision, the review does this later, once the severities are final.
         if snapshot.revision.is_none() && findings.iter().any(Finding::advises_apply) {
@@ -516,6 +522,7 @@ impl CheckRunner {
                     finding.text.add_caveat(generator.describe());
                 }
                 add_cause_sites(snapshot, finding);
+                name_losses(snapshot, finding);
                 withhold_useless_fetch(snapshot, finding);
             });
         findings

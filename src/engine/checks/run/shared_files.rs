@@ -31,17 +31,16 @@ pub(super) fn merge_symlinked_findings(snapshot: &Snapshot, findings: &mut Vec<F
     }
     let is_repeated = |finding: &mut Finding| paths[&key(finding)] != finding.location.path;
     // The remaining finding takes over the resource instances and stacks of the removed ones.
-    let mut parties: HashMap<_, Vec<_>> = HashMap::new();
+    let mut removed: HashMap<_, Vec<_>> = HashMap::new();
     for repeated in findings.extract_if(.., is_repeated) {
-        parties
-            .entry(key(&repeated))
-            .or_default()
-            .extend(repeated.parties);
+        removed.entry(key(&repeated)).or_default().push(repeated);
     }
     for finding in findings.iter_mut() {
         if !finding.parties.is_empty() {
-            let others = parties.remove(&key(finding));
-            finding.parties.extend(others.into_iter().flatten());
+            for other in removed.remove(&key(finding)).into_iter().flatten() {
+                finding.parties.extend(other.parties);
+                finding.losses.extend(other.losses);
+            }
         }
         move_to_shared_file(snapshot, finding);
     }

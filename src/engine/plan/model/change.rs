@@ -8,11 +8,19 @@ use std::hash::Hash;
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_identity::template::split_path;
 use gantrycd_identity::{Identity, NoIdentity, OnConflict};
 use serde::{Deserialize, Serialize};
 
 use super::reason::PlanReason;
 use super::replacement::Replacement;
+
+/// The cause of a loss whose resource instance is no longer declared.
+pub const DELETE: &str = "delete";
+pub(crate) const DEPOSED: &str = "deposed";
+/// The cause of a replacement that `-replace` asks for.
+pub const REQUESTED: &str = "requested";
+pub const TAINTED: &str = "tainted";
 
 /// The change that the next apply makes to one resource instance.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -78,6 +86,8 @@ pub enum ChangeEvidence {
 pub struct PlanEvidence {
     /// A clause that can follow "because". Deletions in a `-destroy` plan have none.
     pub(crate) cause: Option<ArcStr>,
+    /// The reasons for a replacement or rename, as listed by [`Change::list_causes`].
+    pub(crate) words: Vec<ArcStr>,
 }
 
 impl Action {
@@ -132,6 +142,24 @@ impl Change {
             ChangeEvidence::Prediction(reason) => Some(*reason),
             ChangeEvidence::Table(replacement) => Some(PlanReason::Replaced(replacement.argument)),
             ChangeEvidence::Plan(_) => None,
+        }
+    }
+
+    /// Lists the causes of a destruction, replacement or rename as single words, which are the same
+    /// for a prediction and for a saved plan: `delete`, `tainted`, or the arguments that change.
+    pub fn list_causes(&self) -> Vec<&str> {
+        match (&self.evidence, self.reason()) {
+            (ChangeEvidence::Plan(evidence), _) if !evidence.words.is_empty() => {
+                evidence.words.iter().map(ArcStr::as_str).collect()
+            }
+            (_, Some(PlanReason::Deposed)) => vec![DEPOSED],
+            _ if self.action == Action::Destroy => vec![DELETE],
+            (_, Some(PlanReason::Tainted)) => vec![TAINTED],
+            (_, Some(PlanReason::Replaced(path) | PlanReason::Renamed(path))) => {
+                vec![split_path(path).0]
+            }
+            (_, Some(PlanReason::OtherRegionOrAccount)) => vec!["region"],
+            _ => vec![self.action.as_str()],
         }
     }
 

@@ -8,7 +8,7 @@
 use arcstr::ArcStr;
 use gantrycd_inputs::state::saved_plan::ResourceChange;
 
-use crate::model::PlanEvidence;
+use crate::model::{DEPOSED, PlanEvidence, REQUESTED, TAINTED, TRIGGER};
 
 /// The most arguments that a cause lists by name. Longer lists become "`a` and 3 more arguments".
 const MAX_ARGUMENTS: usize = 3;
@@ -41,8 +41,21 @@ impl PlanEvidence {
                 );
             }
         };
+        let word = match entry.reason.as_deref() {
+            _ if entry.deposed.is_some() => Some(DEPOSED),
+            Some("replace_because_tainted") => Some(TAINTED),
+            Some("replace_by_request") => Some(REQUESTED),
+            Some("replace_by_triggers") => Some(TRIGGER),
+            _ => None,
+        };
+        let arguments = entry.replacing_arguments.iter().cloned();
         Self {
             cause: Some(cause.into()),
+            words: word
+                .map(ArcStr::from)
+                .into_iter()
+                .chain(arguments)
+                .collect(),
         }
     }
 
@@ -58,6 +71,7 @@ impl PlanEvidence {
         };
         Self {
             cause: Some(cause.into()),
+            words: arguments.iter().copied().map(ArcStr::from).collect(),
         }
     }
 }

@@ -77,7 +77,8 @@ fn a_breaking_change_is_suppressed_only_if_every_consumer_has_an_allow_comment()
         if number == 21 {
             assert_eq!(list_findings(&workspace, &[]), ["a breaks-reader"]);
         }
-        let code = format!("{PROVIDER}# gantrycd-ls: allow breaks-reader\n{TOPIC_LOOKUP}");
+        let comment = "# gantrycd-ls: allow breaks-reader a/aws_sns_topic.t delete";
+        let code = format!("{PROVIDER}{comment} for r{number:02}\n{TOPIC_LOOKUP}");
         workspace.write(&format!("r{number:02}/main.tf"), code);
     }
     assert_eq!(list_findings(&workspace, &[]), NO_FINDINGS);

@@ -1,6 +1,5 @@
-//! Tests that a `# gantrycd-ls: allow CODE` comment above the underlined line suppresses a finding,
-//! both in the editor and in `check --since`. Unless a test says otherwise, stack `a` owns an
-//! object and `b` reads it.
+//! Tests that a `# gantrycd-ls: allow` comment suppresses each kind of finding, both in the editor
+//! and in `check --since`. Unless a test says otherwise, stack `a` owns an object and `b` reads it.
 //!
 //! `TOPIC` and `BUCKET` declare the topic `sales` and the bucket `shop-logs`, and `TOPIC_LOOKUP`
 //! reads the topic. `remote_state(KEY)` reads the output `id` from the state with that backend key.
@@ -105,7 +104,7 @@ fn allow_comment_suppresses_each_kind_of_breaking_edit() {
             BREAKS_READER_WARNING[0],
             "{owner}"
         );
-        suppress_first_problem(&repository, "a/main.tf");
+        repository.accept_from_report();
         assert_no_findings(&repository);
     }
 }
@@ -128,7 +127,7 @@ fn allow_comment_suppresses_unknown_scope_note_on_a_pasted_block() {
 }
 
 #[test]
-fn rename_suppressed_by_a_baseline_or_comment_stays_suppressed_after_it_is_applied() {
+fn rename_suppressed_by_a_comment_stays_suppressed_after_it_is_applied() {
     // Returns the topic with this expression as its `name`.
     let named = |name: &str| TOPIC.replace(r#"= "sales""#, &format!("= {name}"));
     let with_variable = named("var.n") + "variable \"n\" {}\n";
@@ -167,28 +166,15 @@ fn rename_suppressed_by_a_baseline_or_comment_stays_suppressed_after_it_is_appli
         let apply = |name| repository.import_state("a", &[(address, topic(name))]);
         apply("sales");
         repository.import_state("b", &[("data.aws_sns_topic.sales", topic("sales"))]);
-        // `empty.json` is a baseline from before the rename, and `known.json` one from after it.
-        repository.run("check --write-baseline empty.json");
         repository.edit(file, r#"= "sales""#, r#"= "orders""#);
         // A comment on an unrelated edit must not suppress the finding.
         repository.edit("a/other.tf", "  other = 1", &format!("{ALLOW}  other = 2"));
-        repository.run("check --write-baseline known.json");
-
-        // Once the rename is applied, only the baseline that recorded it suppresses it.
         apply("orders");
-        assert_eq!(
-            repository.findings("--since=HEAD --baseline=empty.json"),
-            BREAKS_READER_WARNING,
-            "{file}"
-        );
-        assert_eq!(
-            repository.findings("--since=HEAD --baseline=known.json"),
-            NOTHING,
-            "{file}"
-        );
-        // Go back to before the apply, and suppress the rename with a comment instead.
+        assert_eq!(repository.new_findings(), BREAKS_READER_WARNING, "{file}");
+
+        // Go back to before the apply, and suppress the rename.
         apply("sales");
-        suppress_first_problem(&repository, file);
+        repository.accept_in_editor(file);
         assert_no_findings(&repository);
         apply("orders");
         assert_no_findings(&repository);
@@ -196,24 +182,17 @@ fn rename_suppressed_by_a_baseline_or_comment_stays_suppressed_after_it_is_appli
 }
 
 #[test]
-fn deleted_output_is_suppressed_once_every_consumer_has_an_allow_comment() {
+fn deleted_output_is_suppressed_once_comments_name_every_consumer() {
     let repository = Repository::new(&[
         ("a", OUTPUT),
         ("b", &remote_state("a")),
         ("c", &remote_state("a")),
     ]);
-    repository.write("a/main.tf", "\n");
-    // Adds the comment above the block in which a consumer reads the deleted output.
-    let allow_in = |file| {
-        let comment = "# gantrycd-ls: allow breaks-reader, missing-output\n";
-        repository.edit(file, "output \"", &format!("{comment}output \""));
-    };
-    allow_in("b/main.tf");
-    assert_eq!(
-        repository.new_findings(),
-        [BREAKS_READER_WARNING[0], "warning missing-output c"]
-    );
-    allow_in("c/main.tf");
+    let allow_for =
+        |stack| format!("# gantrycd-ls: allow breaks-reader a/output.id delete for {stack}\n");
+    repository.write("a/main.tf", allow_for("b"));
+    assert_eq!(repository.new_findings()[0], BREAKS_READER_WARNING[0]);
+    repository.write("c/allow.tf", allow_for("c"));
     assert_no_findings(&repository);
 }
 
@@ -245,13 +224,20 @@ fn one_allow_comment_does_not_suppress_the_unfinished_move_of_a_second_bucket() 
     // comment, and lists the findings that remain.
     let two_buckets = [BUCKET, &BUCKET.replace("logs", "mail")].concat();
     for (blocks, remaining) in [
-        (BUCKET, &NOTHING[..]),
-        (&two_buckets, &["warning unfinished-move b"]),
+        (BUCKET, &["information apply-order b"][..]),
+        (
+            &two_buckets,
+            &[
+                "warning unfinished-move a",
+                "information apply-order b",
+                "warning unfinished-move b",
+            ],
+        ),
     ] {
         let repository = Repository::new(&[("a", blocks), ("b", "")]);
-        repository.write("a/main.tf", "\n");
+        let comment = "# gantrycd-ls: allow unfinished-move a/aws_s3_bucket.logs delete\n";
+        repository.write("a/main.tf", comment);
         repository.write("b/main.tf", blocks);
-        suppress_first_problem(&repository, "a/main.tf");
         assert_eq!(repository.new_findings(), remaining);
     }
 }

@@ -195,9 +195,10 @@ fn findings_and_fixes_use_the_line_numbers_of_the_checkout() {
         let actions = editor.code_actions("a/main.tf", [1, 4, 1, 4], Some(&["quickfix"]));
         let uri = editor.uri("a/main.tf");
         let edit = &actions[0]["edit"]["changes"][&uri][0];
+        let comment = "# gantrycd-ls: allow breaks-reader a/aws_sns_topic.sales name for b";
         assert_eq!(
             *edit,
-            json!({ "range": range(FILE_START), "newText": format!("# gantrycd-ls: allow breaks-reader{line_end}") })
+            json!({ "range": range([1, 0, 1, 0]), "newText": format!("  {comment}{line_end}") })
         );
     }
 }

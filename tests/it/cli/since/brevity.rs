@@ -80,7 +80,10 @@ fn code_actions_at_a_deleted_block_do_not_target_its_neighbor() {
     let titles = Vec::from_iter(actions.iter().map(|it| it["title"].as_str().unwrap()));
     assert!(titles[0].starts_with("Keep the object"), "{titles:?}");
     // Offering an ignore comment for the neighbor would look like a fix for the deletion.
-    assert_eq!(titles[1..], ["Fetch state"]);
+    assert_eq!(
+        titles[1..],
+        ["Suppress this finding with a comment", "Fetch state"]
+    );
 }
 
 #[test]

@@ -8,39 +8,47 @@ use indoc::{formatdoc, indoc};
 use super::unchecked_edits::list_unchecked;
 use super::*;
 
-const ALLOW: &str = "# gantrycd-ls: allow data-loss";
-const LOSS: [&str; 1] = ["warning data-loss a"];
-const TABLE: &str = indoc! {r#"
+const ALLOW: &str = "# gantrycd-ls: allow data-loss a/aws_dynamodb_table.fares hash_key";
+pub(super) const LOSS: [&str; 1] = ["warning data-loss a"];
+pub(super) const TABLE: &str = indoc! {r#"
     resource "aws_dynamodb_table" "fares" {
       name     = "fares"
       hash_key = "id"
     }
 "#};
-const TABLE_LOOKUP: &str = "data \"aws_dynamodb_table\" \"fares\" { name = \"fares\" }\n";
+pub(super) const TABLE_LOOKUP: &str =
+    "data \"aws_dynamodb_table\" \"fares\" { name = \"fares\" }\n";
 const TABLE_ARN: &str = "arn:aws:dynamodb:eu-west-1:111122223333:table/fares";
 
-fn table_attributes(hash_key: &str) -> Value {
+pub(super) fn table_attributes(hash_key: &str) -> Value {
     json!({ "arn": TABLE_ARN, "name": "fares", "hash_key": hash_key })
 }
 
 /// Commits `code` as stack `a`, whose state contains the table.
-fn with_applied_table(code: &str) -> Repository {
+pub(super) fn with_applied_table(code: &str) -> Repository {
     let repository = Repository::new(&[("a", code)]);
     repository.import_state("a", &[("aws_dynamodb_table.fares", table_attributes("id"))]);
     repository
 }
 
 /// Checks the last commit as an apply job would, with a plan that replaces or deletes the table.
-fn check_before_apply(repository: &Repository, actions: &[&str]) -> Vec<String> {
+pub(super) fn check_before_apply(repository: &Repository, actions: &[&str]) -> Vec<String> {
+    let after = actions.contains(&"create").then(|| table_attributes("day"));
+    let paths = Vec::from_iter(after.iter().map(|_| ["hash_key"]));
+    let change = json!({ "actions": actions, "after": after, "replace_paths": paths });
+    check_plan(repository, json!({ "change": change }))
+}
+
+/// Like [`check_before_apply`], given the fields that describe the table's change in the plan.
+pub(super) fn check_plan(repository: &Repository, mut change: Value) -> Vec<String> {
     let provider = "registry.terraform.io/hashicorp/aws";
-    let resource = json!({
+    let mut prior = json!({
         "address": "aws_dynamodb_table.fares", "mode": "managed", "type": "aws_dynamodb_table",
         "name": "fares", "provider_name": provider,
     });
-    let (mut prior, mut change) = (resource.clone(), resource);
+    (change.as_object_mut().unwrap()).extend(prior.as_object().unwrap().clone());
     prior["values"] = table_attributes("id");
-    let after = actions.contains(&"create").then(|| table_attributes("day"));
-    change["change"] = json!({ "actions": actions, "before": prior["values"], "after": after });
+    change["change"]["before"] = table_attributes("id");
     let plan = json!({
         "format_version": "1.2", "planned_values": {}, "resource_changes": [change],
         "prior_state": { "values": { "root_module": { "resources": [prior] } } },
@@ -52,35 +60,6 @@ fn check_before_apply(repository: &Repository, actions: &[&str]) -> Vec<String> 
         "--since=HEAD^ --before-apply --plan=a={}",
         file.display()
     ))
-}
-
-/// Takes the quick fix that accepts the problem in `file`, and saves the result.
-#[track_caller]
-fn accept_in_editor(repository: &Repository, file: &str) {
-    let mut editor = TestEditor::start(repository.root());
-    editor.open(file);
-    let actions = editor.code_actions(file, WHOLE_FILE, None);
-    let accepts = |it: &&Value| it["edit"].to_string().contains(ALLOW);
-    let fix = actions
-        .iter()
-        .find(accepts)
-        .expect("a fix writes the comment");
-    // Apply the edits from last to first, so that their ranges stay valid.
-    let edits = fix["edit"]["changes"][editor.uri(file)].as_array().unwrap();
-    for edit in edits.iter().rev() {
-        let number = |path| edit["range"].pointer(path).unwrap().as_u64().unwrap() as u32;
-        let range = [
-            "/start/line",
-            "/start/character",
-            "/end/line",
-            "/end/character",
-        ];
-        editor.edit(
-            file,
-            &[(range.map(number), edit["newText"].as_str().unwrap())],
-        );
-    }
-    editor.save(file);
 }
 
 #[test]
@@ -158,7 +137,7 @@ fn accepted_loss_still_passes_when_it_is_applied_two_commits_later() {
             None => repository.remove("a/main.tf"),
         }
         assert_eq!(repository.findings("--since=HEAD"), LOSS);
-        accept_in_editor(&repository, new.map_or("a/setup.tf", |_| "a/main.tf"));
+        repository.accept_in_editor(new.map_or("a/setup.tf", |_| "a/main.tf"));
         assert_eq!(repository.findings("--since=HEAD"), NOTHING, "{new:?}");
         repository.commit();
         assert_eq!(check_before_apply(&repository, actions), NOTHING, "{new:?}");
@@ -183,7 +162,7 @@ fn comment_from_an_earlier_change_does_not_accept_a_new_loss() {
         repository.edit("a/main.tf", "\"id\"", "\"day\"");
         assert_eq!(repository.findings("--since=HEAD"), LOSS, "{code}");
         let report = repository.run("check --since=HEAD").out;
-        assert!(report.contains("earlier change"), "{report}");
+        assert!(report.contains("earlier loss"), "{report}");
         assert_eq!(TestEditor::start(repository.root()).all_problems().len(), 1);
 
         // Moving the block to another file doesn't renew its comment, and neither does a plan.
@@ -202,19 +181,24 @@ fn comment_from_an_earlier_change_does_not_accept_a_new_loss() {
 
 #[test]
 fn old_comment_on_a_module_call_does_not_accept_a_new_move_into_it() {
-    let call = "# gantrycd-ls: allow unfinished-move\nmodule \"m\" {\n  source = \"../m\"\n}\n";
+    let call = indoc! {r#"
+        # gantrycd-ls: allow unfinished-move a/aws_s3_bucket.logs delete
+        module "m" {
+          source = "../m"
+        }
+    "#};
     let repository = Repository::new(&[("a", BUCKET), ("b", call)]);
     repository.write("m/main.tf", TOPIC);
     repository.commit();
     repository.write("a/main.tf", "");
     repository.write("m/bucket.tf", BUCKET);
     assert_eq!(repository.run("check --since=HEAD").code, Some(1));
-    repository.edit("b/main.tf", "-move", "-move -- start empty");
+    repository.edit("b/main.tf", "delete", "delete -- start empty");
     assert_eq!(repository.run("check --since=HEAD").code, Some(0));
 }
 
 #[test]
-fn report_names_the_line_that_accepts_an_output_value_which_replaces_a_table() {
+fn accepting_a_new_output_value_also_covers_the_downstream_apply() {
     let downstream = indoc! {r#"
         data "terraform_remote_state" "a" {
           backend = "s3"
@@ -228,12 +212,17 @@ fn report_names_the_line_that_accepts_an_output_value_which_replaces_a_table() {
     let output = "output \"table\" { value = \"fares\" }\n";
     let repository = Repository::new(&[("a", output), ("b", downstream)]);
     repository.edit("a/main.tf", "fares", "trips");
-    let report = repository.run("check --since=HEAD").out;
-    let hint = "allow breaks-reader` above line 1 of `a/main.tf`";
-    assert!(report.contains(hint), "{report}");
-    let comment = "# gantrycd-ls: allow breaks-reader\noutput";
-    repository.edit("a/main.tf", "output", comment);
-    assert_eq!(repository.run("check --since=HEAD").code, Some(0));
+    assert_eq!(repository.run("check --since=HEAD").code, Some(1));
+    repository.accept_from_report();
+    assert_eq!(repository.findings("--since=HEAD"), NOTHING);
+
+    // Stack `a` is applied first, which leaves the loss to stack `b`.
+    repository.commit();
+    repository.import_state("a", &[("output.table", json!("trips"))]);
+    repository.import_state("b", &[("aws_dynamodb_table.fares", table_attributes("id"))]);
+    assert_eq!(repository.findings(""), NOTHING);
+    repository.write("a/main.tf", output.replace("fares", "trips"));
+    assert_eq!(repository.run("check").code, Some(1));
 }
 
 #[test]

@@ -324,7 +324,7 @@ fn changes_that_need_no_state_migration_are_not_reported() {
             it.edit(
                 "a/setup.tf",
                 "backend",
-                "# gantrycd-ls: allow abandoned-state\n  backend",
+                "# gantrycd-ls: allow abandoned-state a/backend change\n  backend",
             );
             it.edit("a/setup.tf", KEY, NEW_KEY);
         },

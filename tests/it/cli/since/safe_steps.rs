@@ -307,7 +307,7 @@ fn apply_order_advice_says_not_to_apply_a_stack_that_has_a_breaking_change() {
 }
 
 #[test]
-fn baselined_topic_replacement_stays_suppressed_after_it_is_applied() {
+fn baseline_does_not_hide_a_new_replacement_before_or_after_it_is_applied() {
     let subscription = formatdoc! {r#"
         resource "aws_sns_topic_subscription" "s" {{
           topic_arn = "{TOPIC_ARN}"
@@ -322,22 +322,18 @@ fn baselined_topic_replacement_stays_suppressed_after_it_is_applied() {
             json!({ "topic_arn": TOPIC_ARN }),
         )],
     );
-    // Write one baseline before the topic is renamed, and one after.
-    repository.run("check --write-baseline=empty.json");
     repository.edit("a/main.tf", r#"= "sales""#, r#"= "orders""#);
     assert_eq!(repository.new_findings(), ["error destroys-parent a"]);
     repository.run("check --write-baseline=known.json");
 
-    // After the apply, the finding has another code, but the baseline entry still matches it.
+    let findings = |baseline| repository.findings(&format!("--since=HEAD --baseline={baseline}"));
+    assert_eq!(findings("known.json"), ["error destroys-parent a"]);
+
+    // An early apply gives the finding another code, but the loss is still new.
     repository.import_state("a", &[("aws_sns_topic.sales", topic("orders"))]);
-    assert_eq!(
-        repository.findings("--since=HEAD --baseline=empty.json"),
-        ["warning breaks-reader a"]
-    );
-    assert_eq!(
-        repository.findings("--since=HEAD --baseline=known.json"),
-        NOTHING
-    );
+    assert_eq!(findings("known.json"), ["warning breaks-reader a"]);
+    repository.commit();
+    assert_eq!(findings("known.json"), NOTHING);
 }
 
 #[test]

@@ -518,7 +518,7 @@ fn bucket_renamed_inside_the_module_is_not_reported_at_the_call() {
 }
 
 #[test]
-fn finding_at_a_module_argument_has_no_real_fix_but_can_be_suppressed_at_the_resource() {
+fn finding_at_a_module_argument_has_no_real_fix_but_can_be_accepted_by_name() {
     let fixture = Fixture::new(&fixture_with_call(MARKET));
     let (mut workspace, mut analyzer) = (fixture.workspace(), Analyzer::default());
     let (snapshot, settings) = (analyzer.update(&mut workspace).0, Settings::default());
@@ -528,19 +528,15 @@ fn finding_at_a_module_argument_has_no_real_fix_but_can_be_suppressed_at_the_res
     let actions = ide::actions(&snapshot, &file, file.problems[0].location.span, &[]);
     assert!(matches!(&actions[..], [only] if only.fix.kind == FixKind::Comment));
 
-    // Each step adds an `allow` comment above each block of the given kind. Above the unrelated
-    // variable, it only moves the finding down a line. Above the resources, it suppresses the
-    // finding.
-    for (file, keyword, expected) in [
-        (
-            "a/main.tf",
-            "variable",
-            vec![format!("a/main.tf <market> {DESTROYS}")],
-        ),
-        ("m/main.tf", "resource", vec![]),
+    // Each step adds an `allow` comment above each block of the given kind. Without a name, it only
+    // moves the finding down a line, even at the resource.
+    let destroys = vec![format!("a/main.tf <market> {DESTROYS}")];
+    for (file, keyword, name, expected) in [
+        ("m/main.tf", "resource", "", destroys),
+        ("a/main.tf", "variable", "a/module.m bucket for c", vec![]),
     ] {
         let path = fixture.path(file);
-        let allowed = format!("# gantrycd-ls: allow breaks-reader, data-loss\n{keyword}");
+        let allowed = format!("# gantrycd-ls: allow breaks-reader, data-loss {name}\n{keyword}");
         let text = snapshot
             .source(&path)
             .unwrap()

@@ -206,30 +206,25 @@ fn two_edited_subnets_of_an_unchanged_vpc_get_separate_diagnostics() {
 }
 
 #[test]
-fn allow_comment_on_an_edited_value_or_its_block_suppresses_all_findings_that_the_edit_causes() {
-    let comment = "# gantrycd-ls: allow breaks-reader, destroys-parent";
+fn allow_comment_suppresses_only_the_findings_whose_losses_it_names() {
     let count =
         |text: &str| checks::run(&Fixture::new(text).snapshot(), &Settings::default()).len();
     let root = root_network(r#""10.9.0.0/16""#);
     let called = module_network(r#""10.9.0.0/16""#, r#"source = "../vpc""#, "vpc");
-    // Changing the VPC's range causes three findings. Each case puts the comment above `line`, and
-    // gives the number of findings that remain.
-    for (text, line, expected) in [
-        (&root, "  cidr_block = \"10.9", 0),
-        (&root, r#"resource "aws_vpc""#, 0),
-        // On a subnet, the comment only covers that subnet's finding.
-        (&root, r#"resource "aws_subnet" "fixed""#, 2),
-        (&called, "  range = ", 0),
-        (&called, r#"module "vpc""#, 0),
-        // `source` isn't the cause.
-        (&called, "  source = ", 3),
+    // Changing the VPC's range causes three findings. Each case is what the comment names, and the
+    // number of findings that remain.
+    for (text, names, expected) in [
+        (&root, "", 3),
+        (&root, "net/* * for *", 0),
+        (&root, "net/aws_vpc.main cidr_block for a, b", 2),
+        (&root, "net/aws_vpc.main cidr_block for a", 3),
+        (&root, "net/aws_subnet.* * for c, d", 1),
+        (&called, "net/module.vpc * for a, b, c, d", 0),
     ] {
+        let comment = format!("#- net/main.tf\n# gantrycd-ls: allow breaks-reader {names}\n");
         assert_eq!(count(text), 3);
-        assert_eq!(
-            count(&text.replace(line, &format!("{comment}\n{line}"))),
-            expected,
-            "{line}"
-        );
+        let commented = text.replace("#- net/main.tf\n", &comment);
+        assert_eq!(count(&commented), expected, "{names}");
     }
 }
 

@@ -13,8 +13,8 @@ use gantrycd_base::cache::Digest;
 use gantrycd_claims::RowRef;
 use gantrycd_inputs::project::RowId;
 use gantrycd_plan::{
-    Action, ExceededLimits, GivenValues, LazyStack, NextOutputs, OutputChanges, Stack,
-    find_value_failure, replan,
+    ExceededLimits, GivenValues, LazyStack, NextOutputs, OutputChanges, Stack, find_value_failure,
+    replan,
 };
 use parking_lot::Mutex;
 
@@ -69,7 +69,7 @@ impl ConsumerPlan {
                     stack: stack.id,
                     row,
                 },
-                is_dropped: later.rows.change(row).action == Action::Destroy,
+                cause: later.rows.change(row).list_causes()[0].into(),
             });
         }
         if !given.outputs.is_empty() {

@@ -26,6 +26,8 @@ pub enum Investigate {
         has_state: bool,
     },
     Merge(String),
+    /// No edit causes the replacement, so there is nothing to revert.
+    Requested,
     OldSubmodule(String),
     /// The base revision with this name has the same problem.
     AlreadyInBase(String),
@@ -98,6 +100,7 @@ impl Investigate {
                 help.then(Command::manual(codes::SHARED_STATE))
             }
             Self::Merge(base) => format!("merge {base} before you apply").into(),
+            Self::Requested => "if the object works, `untaint` it or drop `-replace`".into(),
             Self::OldSubmodule(path) => {
                 format!("run `git submodule update`, because your checkout of `{path}` is too old")
                     .into()

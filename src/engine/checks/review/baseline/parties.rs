@@ -22,8 +22,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
 
 use super::fingerprint::hash_parts;
-use crate::model::{Finding, Severity};
-use crate::run::allow::list_codes;
+use crate::model::{Finding, Severity, codes};
 
 /// The accepted harms, keyed by the hash of a party.
 type HarmsByParty = BTreeMap<String, BTreeSet<Harm>>;
@@ -122,8 +121,13 @@ impl AcceptedParties {
         };
         // The owner and object are only part of the hash if the harm was `Breaks`, so try both
         // forms.
+        let codes: &[_] = match conflict.subject {
+            // The destruction may have had another code before it was applied.
+            ConflictSubject::FormerObject => &[codes::BREAKS_READER, codes::DESTROYS_PARENT],
+            _ => &[finding.code],
+        };
         let contains = |accepted: &HarmsByParty, stack: &str, address: &str, part: &str| {
-            list_codes(finding, false).iter().any(|code| {
+            codes.iter().any(|code| {
                 [(owner, object), ("", "")]
                     .into_iter()
                     .any(|(owner, object)| {

@@ -1,4 +1,5 @@
-//! A `gantrycd-ls: allow` comment has a missing or unknown check code.
+//! A `gantrycd-ls: allow` comment has a missing or unknown check code, or names a loss without
+//! its cause.
 //!
 //! An unknown code suppresses nothing, although the comment's other codes still apply.
 //!
@@ -61,6 +62,14 @@ fn check_comment(file: &ConfigFile, comment: &AllowComment) -> Option<Finding> {
             finding
                 .with_label("it doesn't name a check to suppress")
                 .with_help(usage),
+        );
+    }
+    if let (Some(name), []) = (comment.names.last(), &comment.causes[..]) {
+        let finding = CHECK.finding(Location::new(&file.path, *name), super::NO_EFFECT);
+        return Some(
+            finding
+                .with_label("it doesn't say what causes the loss")
+                .with_help("add `delete`, or the argument that forces replacement"),
         );
     }
     let source = file.source();

@@ -1,6 +1,8 @@
-//! An ignore comment is unnecessary because the resource has no identity.
+//! An ignore comment is on a resource without an identity, or an `allow` comment accepts no loss.
 //!
-//! The comment misleadingly suggests that a duplicate is being suppressed.
+//! Such a comment misleadingly suggests that something is being suppressed. An `allow` comment is
+//! reported once state shows that [its loss](../guide/reports.md#accept-a-loss) isn't pending
+//! anymore, or if it seems to name the wrong object.
 //!
 //! # Example
 //!
@@ -26,8 +28,8 @@
 //! resource "aws_security_group_rule" "a" {}
 //! ```
 
-use gantrycd_analysis::Snapshot;
-use gantrycd_base::text::quote;
+use gantrycd_analysis::{Snapshot, UnusedAcceptance, find_unused_acceptances};
+use gantrycd_base::text::{quote, quote_briefly};
 use gantrycd_claims::RowRef;
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::{IdSource, NoIdentity};
@@ -36,7 +38,7 @@ use gantrycd_inputs::project::{StackId, is_editable};
 
 use crate::fixes;
 use crate::fixes::download_calls::{find_ignored_calls, has_comments};
-use crate::model::{Check, CheckScope, Severity, StackFindings, codes};
+use crate::model::{Check, CheckScope, Finding, Severity, StackFindings, codes};
 
 pub(crate) const CHECK: Check = Check {
     code: codes::UNUSED_IGNORE,
@@ -85,6 +87,32 @@ fn check(snapshot: &Snapshot, stack: StackId, findings: &mut StackFindings) {
             findings.report(finding);
         }
     }
+}
+
+/// Reports the `allow` comments that accept none of the losses in `findings`.
+pub(crate) fn check_acceptances<'a>(
+    snapshot: &Snapshot,
+    findings: impl Iterator<Item = &'a Finding>,
+) -> Vec<Finding> {
+    let unused = find_unused_acceptances(snapshot, findings.flat_map(|it| &it.losses));
+    let findings = unused.into_iter().map(|(location, reason)| {
+        let finding = CHECK.finding(location, super::NO_EFFECT);
+        match reason {
+            UnusedAcceptance::Unnamed => finding
+                .with_label("it doesn't name the loss that it accepts")
+                .with_help("remove it, or use the comment that `check` suggests for the loss"),
+            UnusedAcceptance::Mistyped(name, meant) => finding
+                .with_label(format!("no pending loss matches {}", quote(name)))
+                .with_help(format!(
+                    "these would match: {}",
+                    quote_briefly(meant.len(), &meant)
+                )),
+            UnusedAcceptance::Spent => finding
+                .with_label("the state shows that no such loss is pending")
+                .with_help("you can remove the comment"),
+        }
+    });
+    findings.collect()
 }
 
 /// Explains why a resource instance would have no identity even without its ignore comment, both

@@ -32,7 +32,7 @@
 //!
 //! - The new location is empty, so `state list` shows nothing with the new backend.
 //! - This is the same deployment, with the same account and names. A new deployment needs no
-//!   migration, so [suppress the finding](../checks.md#suppress-a-finding) instead.
+//!   migration, so [accept the finding](../guide/reports.md#accept-a-loss) instead.
 //! - The stack still declares every resource. Move or delete blocks in a separate change.
 //!
 //! Then [migrate the state](../guide/states.md#move-a-state) before the next apply. If you rename a
@@ -59,7 +59,7 @@ use std::collections::BTreeMap;
 
 use gantrycd_analysis::{
     AbandonedState, Snapshot, StateContent, find_abandoned_states, find_conflicts,
-    locate_new_address,
+    locate_new_address, name_state_loss,
 };
 use gantrycd_base::text::{
     capitalize, count_noun, describe_stacks, join_briefly, quote, quote_briefly,
@@ -228,6 +228,7 @@ fn describe(
         .map(|&relocated_stack| relocated_stack.into())
         .collect();
     finding.moved_stacks = relocated_stacks.to_vec();
+    finding.losses = (relocated_stacks.iter().copied().map(name_state_loss)).collect();
     // Only point at a backend argument if the stack itself is the same. After a move or split, the
     // cause is a new directory or file instead.
     if relocated_stacks == [state.former]

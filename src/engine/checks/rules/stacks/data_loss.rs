@@ -37,21 +37,18 @@
 
 mod in_code;
 
-use std::collections::BTreeSet;
-
-use gantrycd_analysis::{Snapshot, ValueEffect, ValueHarm, ValueSource, stack_moves, value_harms};
+use gantrycd_analysis::{
+    Snapshot, ValueEffect, ValueHarm, ValueSource, name_downstream_loss, name_row_loss, value_harms,
+};
 use gantrycd_base::cache::{Digest, DigestBuilder};
 use gantrycd_base::text::{quote, with_article};
 use gantrycd_claims::RowRef;
 use gantrycd_identity::{ResourceType, output_address};
-use gantrycd_inputs::project::RowId;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, LazyStack, object_noun};
 use rayon::prelude::*;
 
 use super::harm_wording::describe_change;
-use crate::evidence::acceptance::Acceptance;
-use crate::evidence::anchors::Anchor;
 use crate::evidence::sites::add_cause_sites;
 use crate::fixes::UnsoundState;
 use crate::fixes::forget_fix::can_write_blocks_to;
@@ -72,37 +69,26 @@ pub(crate) const CHECK: Check = Check {
 };
 
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
-    let moves = stack_moves(snapshot).iter();
-    let accepted = moves.flat_map(|it| it.accepted.iter().map(|object| it.old_row(object)));
-    let accepted = accepted.collect();
     let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
     let losing = stacks.filter(|stack| stack.outline.loses_data);
     let mut findings: Vec<_> = losing
-        .flat_map_iter(|stack| check_stack(snapshot, stack, &accepted))
+        .flat_map_iter(|stack| check_stack(snapshot, stack))
         .collect();
     let downstream = value_harms(snapshot).found.iter();
     let downstream = downstream.filter_map(|harm| finding_downstream(snapshot, harm));
-    let unplanned = in_code::check(snapshot).into_iter().chain(downstream);
-    findings.extend(unplanned.map(|it| offer_acceptance(snapshot, it)));
+    findings.extend(in_code::check(snapshot).into_iter().chain(downstream));
     findings
 }
 
-/// Reports the resource instances in one stack that lose data, except for those whose move to
-/// another stack is `accepted` with a comment.
+/// Reports the resource instances in one stack that lose data.
 ///
 /// The result is cached. A pending change can replace objects in every stack, and we don't want to
 /// plan the unchanged ones again on each run.
-fn check_stack(
-    snapshot: &Snapshot,
-    stack: &LazyStack,
-    accepted: &BTreeSet<RowRef>,
-) -> Vec<Finding> {
+fn check_stack(snapshot: &Snapshot, stack: &LazyStack) -> Vec<Finding> {
     let to_row = |row| RowRef {
         stack: stack.id,
         row,
     };
-    let own_rows = accepted.range(to_row(RowId::new(0))..);
-    let accepted: Vec<_> = own_rows.take_while(|row| row.stack == stack.id).collect();
     let find = || {
         let snapshot = &snapshot.with_temporary(stack.id);
         let rows = snapshot
@@ -110,14 +96,13 @@ fn check_stack(
             .plan(stack.id)
             .rows_that_lose_data()
             .map(to_row);
-        let rows = rows.filter(|row| accepted.binary_search(&row).is_err());
         rows.filter_map(|row| finding(snapshot, row))
             .collect::<Vec<_>>()
     };
     let Some(surroundings) = digest_external_inputs(snapshot, stack) else {
         return find();
     };
-    snapshot.query((CHECK.code, surroundings, &accepted), stack, find)
+    snapshot.query((CHECK.code, surroundings), stack, find)
 }
 
 /// Hashes the facts outside a stack that determine where its findings are shown and whether a fix
@@ -199,24 +184,24 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
         finding = offer_to_keep(snapshot, finding, [row]);
     }
     add_cause_sites(snapshot, &mut finding);
-    Some(offer_acceptance(snapshot, finding))
+    finding.losses = vec![name_row_loss(snapshot, row)];
+    Some(finding)
 }
 
 /// Reports an object that is lost once another stack has applied a new output or parameter value.
 fn finding_downstream(snapshot: &Snapshot, harm: &ValueHarm) -> Option<Finding> {
-    let ValueEffect::Removes { row, is_dropped } = harm.effect else {
+    let ValueEffect::Removes { row, .. } = harm.effect else {
         return None;
     };
     let address = snapshot.address(row);
-    if !ResourceType::find(&address.resource_type).has_content() {
-        return None;
-    }
+    let loss = name_downstream_loss(snapshot, harm).filter(|it| it.has_content)?;
+    let is_replaced = loss.action == Action::Replace;
     let (owner, value) = match &harm.source {
         ValueSource::Output(it) => (it.owner, output_address(&it.name)),
         ValueSource::Parameter(it) => (it.stack, snapshot.address(*it).to_string()),
     };
     let location = snapshot.target_location(row)?;
-    let mut finding = start_finding(location, &address.resource_type, !is_dropped)
+    let mut finding = start_finding(location, &address.resource_type, is_replaced)
         .with_label(format!(
             "{} depends on {}, which changes in {owner}",
             quote(address),
@@ -225,12 +210,6 @@ fn finding_downstream(snapshot: &Snapshot, harm: &ValueHarm) -> Option<Finding> 
         .with_step(Investigate::Plan(vec![row.stack]))
         .with_row(snapshot, row);
     finding.other_evidence_stacks = vec![row.stack, owner];
+    finding.losses = vec![loss];
     Some(finding)
-}
-
-fn offer_acceptance(snapshot: &Snapshot, mut finding: Finding) -> Finding {
-    let acceptance = Acceptance::find(snapshot, &[Anchor::own(&finding)]);
-    let note = acceptance.map(|it| it.describe(snapshot, None));
-    finding.text.set_acceptance(note);
-    finding
 }

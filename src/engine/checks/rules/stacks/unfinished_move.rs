@@ -82,7 +82,6 @@ use gantrycd_base::text::{quote, quote_briefly};
 use gantrycd_claims::{
     AffectedConsumer, Conflict, ConflictSubject, Harm, RowOrStack, Timing, slot_overlaps,
 };
-use gantrycd_inputs::config::ALLOW;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
 use gantrycd_plan::moves::{DestinationAction, MovedObject};
@@ -103,11 +102,16 @@ pub(crate) const CHECK: Check = Check {
 fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = harmful_imports::findings(snapshot);
     findings.extend(absorbed_stacks::findings(snapshot));
-    for found in stack_moves(snapshot) {
-        let objects = found
-            .objects
-            .iter()
-            .filter(|it| !has_other_finding(snapshot, found, it));
+    // An accepted destruction gets a finding too, so that reports can list it.
+    let moves = stack_moves(snapshot).iter();
+    for (found, is_open) in moves.flat_map(|it| [(it, true), (it, false)]) {
+        let objects = if is_open {
+            &found.objects
+        } else {
+            &found.accepted
+        };
+        let objects = (objects.iter())
+            .filter(|it| (is_open || it.is_destroyed) && !has_other_finding(snapshot, found, it));
         let mut problems: Vec<_> = objects
             .filter_map(|it| MoveProblem::new(snapshot, found, it))
             .collect();
@@ -128,10 +132,9 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
         if !found.is_absorbed {
             findings.extend(report.finding(found.from, destruction.unwrap_or(worst)));
         }
-        let in_new = problems
-            .iter()
-            .min_by_key(|it| Reverse(it.severity_in(found.to)));
-        findings.extend(report.finding(found.to, in_new.unwrap_or(worst)));
+        let in_new = problems.iter().filter(|_| is_open);
+        let in_new = in_new.min_by_key(|it| Reverse(it.severity_in(found.to)));
+        findings.extend(in_new.and_then(|it| report.finding(found.to, it)));
     }
     findings
 }
@@ -234,12 +237,6 @@ impl MoveReport<'_> {
                 .offer(finding)
                 .with_conflict(snapshot, &self.conflict(main), vec![party]);
         finding.address.get_or_insert_with(|| address.to_string());
-        if stack == *from && main.object.is_destroyed && main.object.is_irreplaceable() {
-            finding.text.set_acceptance(Some(format!(
-                "if the new object is meant to start empty, put `# {ALLOW} {UNFINISHED_MOVE}` \
-                 above its block in {to}"
-            )));
-        }
         // Other findings about `moved_rows` inherit this finding's help text, so leave the list
         // empty if the move is only a guess.
         if stack == *from && (finding.severity >= Severity::Warning || main.object.is_certain()) {

@@ -15,18 +15,19 @@ use std::sync::Arc;
 
 use gantrycd_analysis::{
     Snapshot, SourceLosses, code_losses, find_source_losses, has_current_state, locate_deletion,
+    name_loss,
 };
 use gantrycd_base::text::quote;
+use gantrycd_identity::template::split_path;
 use gantrycd_identity::{ResourceType, object_noun};
 use gantrycd_inputs::project::is_editable;
 use gantrycd_language::eval::Location;
-use gantrycd_plan::LazyStack;
 use gantrycd_plan::causes::{Likelihood, Loss, LossCause, LossDoubt};
+use gantrycd_plan::{DELETE, LazyStack};
 
 use super::start_finding;
 use crate::evidence::defaults::assume_defaults;
 use crate::evidence::sites::add_known_site;
-use crate::fixes::forget_fix::can_forget;
 use crate::fixes::keep_fix::advise_move;
 use crate::model::Finding;
 use crate::model::causes::{ChangeVerb, DeletedBlock, Impact, NamedChange};
@@ -82,6 +83,11 @@ fn finding(
     finding.parties = vec![stack.id.into()];
     finding.address = Some(loss.address.to_string());
     finding.other_evidence_stacks = vec![stack.id];
+    let cause = match loss.cause {
+        LossCause::Replaced(path) => split_path(path).0,
+        _ => DELETE,
+    };
+    finding.losses = vec![name_loss(stack.id, &loss.address.to_string(), cause)];
     add_causes(snapshot, stack, loss, change, &mut finding);
     for doubt in &loss.doubts {
         add_doubt(snapshot, doubt, &mut finding);
@@ -156,7 +162,6 @@ fn add_causes(
     finding.causes.deleted.clone_from(&change.deleted);
     let impact = Arc::new(Impact {
         stack: stack.id,
-        can_add_removed_block: change.deleted.is_some() && can_forget(stack.force()),
         own: change,
         root_cause: None,
         consumer_nouns: Vec::new(),

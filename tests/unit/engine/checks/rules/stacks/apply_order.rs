@@ -220,12 +220,10 @@ fn stack_that_recreates_an_object_waits_until_the_old_stack_has_destroyed_it() {
             "setting",
         ),
     ] {
+        let (address, _) = state.split_once(' ').unwrap();
+        let comment = format!("# gantrycd-ls: allow unfinished-move b/{address} delete");
         let (a, b) = (
-            stack(
-                "a",
-                &format!("{AWS}# gantrycd-ls: allow unfinished-move\n{block}"),
-                "",
-            ),
+            stack("a", &format!("{AWS}{comment}\n{block}"), ""),
             stack("b", "", state),
         );
         let title = format!("a: Apply stack `b` first: it destroys the old {noun}");
@@ -302,9 +300,7 @@ fn data_source_for_a_new_name_waits_for_the_stack_that_renames_the_object() {
         let (resource_type, _) = state.split_once('.').unwrap();
         let block = format!("'{resource_type}' 'new' {{ name = '/new' }}");
         // Losing the old secret would make `z` unready to apply, unless that is accepted.
-        let accepted = format!(
-            "# gantrycd-ls: allow data-loss\nremoved {{\nfrom = {resource_type}.x\nlifecycle {{ destroy = true }}\n}}"
-        );
+        let accepted = format!("# gantrycd-ls: allow data-loss z/{resource_type}.x delete");
         let reader = format!("data {}", block.replace("'new'", "'x'"));
         let stacks = [
             stack("z", &format!("resource {block}\n{accepted}"), state),

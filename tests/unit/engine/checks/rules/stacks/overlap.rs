@@ -584,7 +584,8 @@ fn destroying_a_security_group_is_reported_if_another_stack_keeps_a_rule_in_it()
     assert_conflicts([&forget("aws_security_group"), GROUP], [&rule, RULE], "");
     // Stack `b` deletes its rule, suppresses the finding, or moves the rule to another group.
     assert_conflicts(["", GROUP], ["", RULE], "");
-    let allowed = format!("# gantrycd-ls: allow destroys-parent\n{rule}");
+    let allowed =
+        format!("# gantrycd-ls: allow destroys-parent a/aws_security_group.x delete for b\n{rule}");
     assert_conflicts(["", GROUP], [&allowed, RULE], "");
     let moved = block(
         "aws_vpc_security_group_ingress_rule",

@@ -286,7 +286,7 @@ fn severity_is_lower_if_the_account_or_state_of_the_new_stack_is_unknown() {
 
 #[test]
 fn allow_comment_suppresses_the_finding_only_for_its_own_resource() {
-    let comment = "# gantrycd-ls: allow unfinished-move";
+    let comment = "# gantrycd-ls: allow unfinished-move a/aws_dynamodb_table.orders delete";
     let text = pasted(&[comment, TABLE], &[TABLE_ROW]);
     // Recreating the table is now intended, but its name is taken until `a` has destroyed it.
     let wait = "information in b: Apply stack `a` first: it destroys the old table";
