@@ -13,7 +13,8 @@ use gantrycd_support::programs::{self, Tool};
 use gantrycd_support::repositories::with_second_checkouts;
 use gantrycd_support::states::{StateServer, bucket};
 use gantrycd_support::terragrunt::AppliedUnits;
-use gantrycd_support::tools;
+use gantrycd_support::{git, tools};
+use indoc::indoc;
 
 use crate::editors::applied::with_applied_stacks;
 use crate::editors::upgrade::Upgrade;
@@ -255,6 +256,34 @@ fn quick_fix_inserts_the_ignore_comment_and_is_not_offered_again() {
 #[ignore = "needs Neovim"]
 fn edits_that_destroy_or_take_over_an_object_another_stack_needs_are_reported_while_typing() {
     run_without_plugin("before_apply", &Example::copy());
+}
+
+#[test]
+#[ignore = "needs Neovim"]
+fn quick_fix_accepts_a_deleted_file_module_call_or_key() {
+    let workspace = Example::empty();
+    let table = r#"resource "aws_dynamodb_table" "t" { name = "orders" }"#;
+    for stack in ["file", "call", "key"] {
+        let backend = format!("terraform {{\n  backend \"gcs\" {{ bucket = {stack:?} }}\n}}\n");
+        workspace.write(&format!("{stack}/main.tf"), backend);
+    }
+    workspace.write("file/data.tf", table);
+    workspace.write(
+        "call/data.tf",
+        r#"module "db" { source = "../modules/db" }"#,
+    );
+    workspace.write("modules/db/main.tf", table.replace("orders", "carts"));
+    let tables = indoc! {r#"
+        resource "aws_dynamodb_table" "t" {
+          for_each = toset(["eu", "us"])
+          name     = each.key
+        }
+    "#};
+    workspace.write("key/data.tf", tables);
+    git::run(workspace.root(), "init --initial-branch=main");
+    git::commit_all(workspace.root());
+    workspace.remove("file/data.tf");
+    run_with_plugin_in(&workspace, "accept", &newest_neovim(), &[]);
 }
 
 /// The "Finish the move" fix is offered for a DynamoDB table. It isn't for an IAM access key,
