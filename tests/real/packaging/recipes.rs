@@ -565,7 +565,10 @@ fn apply_workflow_applies_an_upstream_stack_before_its_consumer() {
     let files = unapplied_output();
     let mut job = Job::new(&files);
     let commit = "git -c user.name=a -c user.email=a commit -qm a --allow-empty";
-    job.run_script(&json!({ "run": format!("git init -q && {commit} && git add -A && {commit}") }));
+    // The push has two commits, and the last one changes nothing.
+    let push = format!("git init -q && {commit} && git add -A && {commit} && {commit}");
+    job.run_script(&json!({ "run": push }));
+    job.context["github"]["event"] = json!({ "before": "HEAD~2" });
     let workflow = recipe("Apply in waves");
     // Each run only applies the changes of its own push, so GitHub must not cancel a waiting run.
     assert_eq!(workflow["concurrency"]["queue"], "max");
@@ -624,9 +627,11 @@ fn apply_steps(heading: &str) -> Value {
 
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
-fn apply_jobs_block_deleting_a_consumed_output_unless_a_comment_allows_it() {
+fn apply_jobs_block_deleting_a_consumed_output_unless_a_comment_names_it() {
     for heading in ["Before each apply", "Apply in waves", "Atlantis"] {
-        for comment in ["# gantrycd-ls: allow breaks-reader\n", ""] {
+        let named =
+            "# gantrycd-ls: allow breaks-reader live/web/output.queue delete for live/reader\n";
+        for comment in [named, "# gantrycd-ls: allow breaks-reader\n", ""] {
             let files = unapplied_output();
             let mut job = Job::new(&files);
             job.skip_installation();
@@ -637,8 +642,10 @@ fn apply_jobs_block_deleting_a_consumed_output_unless_a_comment_allows_it() {
             // This deletes the output, leaving only the comment, if any.
             files.write("live/web/main.tf", comment);
             git::commit_all(files.root());
+            job.context["github"]["event"] = json!({ "before": "origin/main" });
+            (job.environment).insert("LAST_APPLIED".to_owned(), "origin/main".to_owned());
             let code = job.run_steps(&apply_steps(heading));
-            assert_job_result(&job, code, !comment.is_empty());
+            assert_job_result(&job, code, comment == named);
         }
     }
 }
