@@ -146,12 +146,8 @@ pub(super) fn finding(snapshot: &Snapshot, conflict: &Conflict) -> Option<Findin
         _ => advise_on_replacement(snapshot, owner, stacks),
     };
     let is_by_name = matches!(first.confidence, Confidence::Named | Confidence::Assumed(_));
-    let way_out = is_by_name.then(|| {
-        format!(
-            "if {user} refers to a different {noun}, add `# gantrycd-ls: allow breaks-reader` \
-             above its block"
-        )
-    });
+    let way_out = is_by_name
+        .then(|| format!("if {user} refers to a different {noun}, you can accept this finding"));
     let block = snapshot.change_location(owner);
     let finding = CHECK
         .finding(block.or_else(|| snapshot.state_location(owner))?, title)

@@ -306,7 +306,8 @@ impl<'a> MoveProblem<'a> {
                     "the new resource {evidence}, but its ID is unknown"
                 )),
             );
-            if !self.object.has_import() && self.severity() == Severity::Warning {
+            let is_kept = !self.object.is_destroyed && !self.object.has_import();
+            if is_kept && self.severity() == Severity::Warning {
                 notes.push(
                     "if the new resource is unrelated, add `# gantrycd-ls: allow unfinished-move` \
                      above its block"
