@@ -282,7 +282,10 @@ fn list_named_actions(message: &str) -> Vec<&str> {
         }
     }
     for (words, title) in [
-        ("the quick fix in the others", "Replace with a data source"),
+        (
+            "In the others, use the quick fix",
+            "Replace with a data source",
+        ),
         ("with a quick fix", "Declare that"),
     ] {
         let is_for_other_stacks = message.contains("keep it in this stack");

@@ -50,7 +50,7 @@ fn text_output_reports_a_duplicate_once_for_all_its_stacks() {
               | ---------------------------- `aws_s3_bucket.b` manages it too
               = note: the shared ID is `arn:aws:s3:::logs`
               = note: they overwrite each other's changes
-              = help: keep it in one stack, and in the others replace it and any duplicated settings with `removed` blocks that set `lifecycle { destroy = false }`"#}
+              = help: keep it in one stack. In the others, replace the resource and any duplicated settings with `removed` blocks that set `lifecycle { destroy = false }`"#}
     );
     assert!(
         summary.starts_with("1 error, 0 warnings, 0 notes in 2 stacks"),

@@ -84,7 +84,7 @@ impl Command {
             }
             (Self::Recipe(recipe), Medium::Report) => format!("see {recipe}"),
             (Self::Release { .. }, Medium::Editor) => {
-                "use the quick fix in the others. Deleting the block would destroy it".to_owned()
+                "In the others, use the quick fix. Deleting the block would destroy it".to_owned()
             }
             (Self::Release { has_import }, Medium::Report) => release_in_others(*has_import),
             (Self::FinishMove { .. }, Medium::Editor) => TAKE_FIX.to_owned(),

@@ -138,13 +138,9 @@ impl TakeFix {
                     let release = describe_release("the other", has_import);
                     format!("merge settings into {keeper}, then {release}").into()
                 }
-                _ if has_fix => Phrase::from(format!("keep it in {keeper}, and "))
+                _ if has_fix => Phrase::from(format!("keep it in {keeper}. "))
                     .then(Command::Release { has_import }),
-                _ => format!(
-                    "merge it into {keeper}, and {}",
-                    release_in_others(has_import)
-                )
-                .into(),
+                _ => format!("merge it into {keeper}. {}", release_in_others(has_import)).into(),
             },
             Self::FinishMove {
                 unmerged,
@@ -187,8 +183,8 @@ pub(super) fn describe_release(block: &str, has_import: bool) -> String {
 pub(crate) fn release_in_others(has_import: bool) -> String {
     let import = if has_import { ", its `import`" } else { "" };
     format!(
-        "in the others replace it{import} and any duplicated settings with `removed` blocks that \
-         set {KEEP_OBJECT}"
+        "In the others, replace the resource{import} and any duplicated settings with `removed` \
+         blocks that set {KEEP_OBJECT}"
     )
 }
 

@@ -52,7 +52,7 @@ fn duplicate_bucket_is_reported_in_both_stacks() {
     check(indoc! {r#"
         #- a/main.tf
         resource "aws_s3_bucket" "x" {}
-        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.x` in stack `a` manages the same object as `aws_s3_bucket.y` in stack `b`: `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm). Note: they overwrite each other's changes. Help: keep it in one stack, and in the others replace it and any duplicated settings with `removed` blocks that set `lifecycle { destroy = false }`.
+        ^^^^^^^^^^^^^^^^^^^^^^^^^^^^ duplicate-identity: `aws_s3_bucket.x` in stack `a` manages the same object as `aws_s3_bucket.y` in stack `b`: `arn:aws:s3:::logs` (`aws_s3_bucket`, no realm). Note: they overwrite each other's changes. Help: keep it in one stack. In the others, replace the resource and any duplicated settings with `removed` blocks that set `lifecycle { destroy = false }`.
         #- a/terraform.tfstate
         aws_s3_bucket.x arn=arn:aws:s3:::logs
         #- b/main.tf
