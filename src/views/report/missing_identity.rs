@@ -230,6 +230,14 @@ impl Subject<'_> {
                 (Some(NO_FORM.to_owned()), Need::Nothing)
             }
             (_, KnownId::Absent | KnownId::Possible) => self.explain_by_arguments(&known.keys),
+            // A syntax error may hide an argument that is part of the ID, or a gantrycd tag.
+            (MissingPart::Arguments { .. } | MissingPart::Tags, KnownId::Forms(ids))
+                if are_complete(ids)
+                    && let Some(gap @ GapReason::UnreadableFile) = self.find_gap() =>
+            {
+                let phrase = GapRow::of(gap).phrase;
+                (Some(format!("Not compared yet ({phrase})")), Need::Nothing)
+            }
             (MissingPart::Arguments { .. }, KnownId::Forms(ids)) if are_complete(ids) => {
                 let reason = "Not compared by ID, because the cloud may reject or rewrite this one";
                 (Some(reason.to_owned()), Need::Nothing)

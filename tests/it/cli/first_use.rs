@@ -413,6 +413,21 @@ fn hover_says_why_a_complete_but_invalid_id_is_not_compared() {
 }
 
 #[test]
+fn hover_blames_a_syntax_error_instead_of_the_cloud_for_an_id_that_is_not_compared() {
+    let text = hover(indoc! {r#"
+        #- main.tf
+        $0resource "aws_s3_bucket" "logs" {
+          bucket = "acme-logs"
+          tags   = { team = var. }
+        }
+    "#})
+    .unwrap();
+    assert!(text.contains("arn:aws:s3:::acme-logs"), "{text}");
+    assert!(text.contains("invalid or unreadable file"), "{text}");
+    assert!(!text.contains("may reject or rewrite"), "{text}");
+}
+
+#[test]
 fn explain_shows_the_same_incomplete_ids_as_the_hover() {
     let queues = indoc! {r#"
         resource "aws_sqs_queue" "q" {
