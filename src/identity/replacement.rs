@@ -5,6 +5,10 @@
 //! provider, and a `replaces_by_version.json` that lists where older versions differ. Because state
 //! contains secrets, we only keep a [`ValueDigest`] of each listed argument to compare with the
 //! configuration.
+//!
+//! A digest has 16 bits, so about one edit in 65,536 is missed. Provider versions older than our
+//! tables use the oldest one. Newer ones use the newest, so that a release that we haven't seen
+//! never turns a check off.
 
 mod comparison;
 mod digest;

@@ -11,6 +11,9 @@
 //! consumer is assumed to share the scope of the stack that [`find_owners`] chooses, provided that it
 //! uses the same credentials. `prod/billing` is therefore paired with `prod/events`, and
 //! `dev/billing` with `dev/events`. [`ScopeGroups`] collects these pairs.
+//!
+//! Matching credentials are weak evidence, so we use them to warn about breaking changes, but never
+//! to report an error or a duplicate.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

@@ -6,6 +6,9 @@
 //! the commands for that, none of which modifies existing state.
 //!
 //! State contains secrets, so only the attributes that the analysis needs are written to disk.
+//!
+//! Caching the wrong state, or wrongly recording that a stack has none, would hide conflicts. So
+//! when in doubt, a fetch fails and keeps the previous copy.
 
 mod backend_copy;
 mod command;

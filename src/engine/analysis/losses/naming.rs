@@ -3,6 +3,10 @@
 //! One edit can be reported in several ways, depending on which states are known and on what has
 //! been applied. A deleted queue is a planned destruction in one run, and a former object in the
 //! next. Both get the same name, so that one comment accepts them.
+//!
+//! Where one source knows less, the comparison is lenient: a missing instance key matches any key,
+//! a comment only has to name one of the arguments that a plan blames, and any cause matches if no
+//! plan shows the loss.
 
 use gantrycd_claims::{Conflict, ConflictSubject, RowRef};
 use gantrycd_identity::{Address, ModulePath, ResourceType, output_address, parse_output_address};

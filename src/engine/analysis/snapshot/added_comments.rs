@@ -7,6 +7,9 @@
 //! If this line said `"orders-v2"` before, a diff shows the comment as added too, although it was
 //! written for an earlier change. The same happens when a block moves to another file. A comment on
 //! an edited line is therefore only new if the changed files contain more like it than they did.
+//!
+//! Only an added comment can accept a new loss. If the base has the loss too, it was merged but
+//! hasn't been applied yet, so any comment that names it counts.
 
 use std::collections::HashMap;
 

@@ -3,6 +3,11 @@
 //! If a table's block moves to another stack, `unfinished-move` says that the table is destroyed and
 //! how to keep it, so a second finding would only repeat that. This step comes after the settings
 //! and filters have been applied, so that turning one check off can't hide a loss.
+//!
+//! The type alone decides whether a loss is a warning. Searches for consumers, moves and renames
+//! only choose the help text, because a loss must not pass when one of them misses. An argument
+//! such as `deletion_protection` makes no difference: it only fails the apply, and removing it
+//! later wouldn't look like a new loss.
 
 use std::collections::HashMap;
 

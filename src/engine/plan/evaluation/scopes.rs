@@ -17,6 +17,9 @@
 //!
 //! This file also fingerprints each configuration's *login*: the arguments that select its
 //! credentials, such as `profile`.
+//!
+//! Google Cloud state is weaker evidence, because an imported resource can be in any project. We
+//! only use it to correct a `scopes` setting that names a different project.
 
 use std::rc::Rc;
 use std::sync::Arc;

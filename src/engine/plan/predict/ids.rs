@@ -7,6 +7,9 @@
 //!
 //! The name is part of the ARN, so changing it forces replacement. The new ARN can be built from
 //! the name and the *placement*: the provider's account and region.
+//!
+//! We never fill in a missing part from environment variables such as `GOOGLE_PROJECT`, because the
+//! analysis must produce the same result in every shell.
 
 use std::cell::LazyCell;
 use std::sync::Arc;

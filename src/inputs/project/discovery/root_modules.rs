@@ -5,6 +5,9 @@
 //! example for a stack leads to false duplicates. A backend, a provider with a lock file, or a
 //! `stack` block that names the directory normally settles the question. Otherwise we guess from
 //! the directory's path and files, and from whether anything calls it.
+//!
+//! Older Terragrunt versions required `backend "s3" {}` even in reusable modules, so an empty
+//! backend block settles nothing in a directory that looks like a unit's module.
 
 use std::cell::OnceCell;
 use std::collections::{HashMap, HashSet};

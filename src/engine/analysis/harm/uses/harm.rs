@@ -16,6 +16,12 @@
 //!
 //! Data sources, ID references and lookups by tags are combined into one conflict, so that a single
 //! finding names all the affected stacks.
+//!
+//! A replaced queue that keeps its name also keeps its ARN, so references to it stay valid. Such a
+//! replacement still breaks a consumer if the object held data or other objects, if the cloud
+//! refers to it by a hidden ID as it does for a role, if the consumer's grant is deleted with it,
+//! or if the cloud refuses to delete it while in use. These cases come from the clouds'
+//! documentation, not from real applies.
 
 use std::collections::BTreeSet;
 
