@@ -2,8 +2,15 @@
 //! malicious configuration can't exhaust them.
 //!
 //! Whatever lies beyond a limit is treated as unknown, and is usually reported in an
-//! `analysis-limit` note. `docs/contributing/rules/limits.md` documents the same table, and a test
+//! `analysis-limit` note. `docs/checks/analysis-limit.md` documents the same table, and a test
 //! keeps the two in sync.
+//!
+//! Time and memory should scale linearly with the size of the repository. Three comparisons can
+//! take quadratic time but are deliberately uncapped, because a limit would hide breaking changes:
+//!
+//! - removed objects with one name, against the references to that name
+//! - the new stacks that a stack is split into, against the objects that leave it
+//! - without state, new resources against the partly known names of the same type and account
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -209,7 +216,7 @@ mod tests {
     fn the_page_has_the_same_table() {
         let page = std::fs::read_to_string(concat!(
             env!("CARGO_MANIFEST_DIR"),
-            "/../../docs/contributing/rules/limits.md"
+            "/../../docs/checks/analysis-limit.md"
         ))
         .unwrap();
         let rows = page.lines().skip_while(|it| !it.starts_with("| limit |"));

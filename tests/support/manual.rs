@@ -1,4 +1,4 @@
-//! Extracts the code blocks from a page of the manual, so that tests can run them.
+//! Extracts sections and code blocks from a page of the manual, so that tests can run them.
 
 /// A fenced code block in a Markdown page.
 pub struct CodeBlock<'a> {
@@ -22,4 +22,14 @@ pub fn code_blocks(page: &str) -> impl Iterator<Item = CodeBlock<'_>> {
             code,
         })
     })
+}
+
+/// Returns the text below a heading such as `## Add state`, up to the next one of the same or a
+/// higher level.
+pub fn section<'a>(page: &'a str, heading: &str) -> &'a str {
+    let (_, rest) = page.split_once(&format!("\n{heading}\n")).expect(heading);
+    let level = heading.split(' ').next().unwrap().len();
+    // A single `#` would also match the comments in code blocks.
+    let ends = (2..=level).filter_map(|it| rest.find(&format!("\n{} ", "#".repeat(it))));
+    &rest[..ends.min().unwrap_or(rest.len())]
 }

@@ -1,4 +1,4 @@
-// Types for gantrycd-ls's extensions to LSP, which are documented in docs/contributing/editor-protocol.md.
+// Types for gantrycd-ls's extensions to LSP, which are documented in docs/contributing/formats.md.
 
 import { type Location, NotificationType, RequestType } from 'vscode-languageclient/node';
 

@@ -2,7 +2,7 @@
 //!
 //! An entry has all the fields of [`resource_json`](super::resource_json), plus the attributes and
 //! hashes that let the analysis run without the real state. Later releases must be able to read
-//! this format, which is documented in `docs/contributing/stored-files.md`.
+//! this format, which is documented in `docs/contributing/formats.md`.
 
 use std::collections::BTreeMap;
 use std::ops::Not;

@@ -1,4 +1,4 @@
-//! Follows the setup guide in `docs/guide/organization-index.md` by running its code blocks against
+//! Follows the setup guide in `docs/guide/several-repositories.md` by running its code blocks against
 //! a real PostgreSQL server. They create the index, publish the repository `events` and check it.
 //! Both `check` and the editor must then produce the warning that the guide shows.
 
@@ -19,11 +19,12 @@ use serde_json::{Value, json};
 use crate::index::editor::IndexEditor;
 use crate::index::titles;
 
-const PAGE: &str = include_str!("../../../docs/guide/organization-index.md");
+const PAGE: &str = include_str!("../../../docs/guide/several-repositories.md");
 
 /// Returns the guide's code blocks in one language.
 fn code_blocks(language: &str) -> Vec<&'static str> {
-    let blocks = manual::code_blocks(PAGE).filter(|block| block.language == language);
+    let section = manual::section(PAGE, "## The organization index");
+    let blocks = manual::code_blocks(section).filter(|block| block.language == language);
     blocks.map(|block| block.code).collect()
 }
 

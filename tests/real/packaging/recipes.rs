@@ -32,16 +32,15 @@ pub const FIRST_WORKFLOW: &str = "Protect your pull requests";
 pub const STATE_WORKFLOW: &str = "Add state";
 /// The variable in which GitLab passes a merge request's target branch.
 const TARGET_BRANCH: &str = "CI_MERGE_REQUEST_TARGET_BRANCH_NAME";
-const FIRST_WORKFLOW_PAGE: &str = "docs/guide/protect-pull-requests.md";
 
 fn yaml_blocks(page: &str) -> impl Iterator<Item = &str> {
     let blocks = manual::code_blocks(page).filter(|block| block.language == "yaml");
     blocks.map(|block| block.code)
 }
 
-/// Parses the first YAML block below `heading` in the manual's two pages about CI.
+/// Parses the first YAML block below `heading` in the manual's page about CI.
 pub fn recipe(heading: &str) -> Value {
-    let page = read(FIRST_WORKFLOW_PAGE) + &read("docs/guide/ci.md");
+    let page = read("docs/guide/ci.md");
     let (_, section) = page.split_once(&format!("# {heading}\n")).unwrap();
     yaml::parse(yaml_blocks(section).next().unwrap())
 }
@@ -196,19 +195,52 @@ fn assert_job_result(job: &Job, code: i32, is_harmless: bool) {
     );
 }
 
+/// GitHub rejects a push if any commit in it has a large file, even one that was deleted later.
+#[test]
+fn guide_copies_the_action_without_its_history() {
+    let (checkout, copy) = (Example::empty(), Example::empty());
+    let run = |directory: &Example, script: &str| {
+        let mut shell = Command::new("sh");
+        shell.args(["-ec", script]).current_dir(directory.root());
+        shell.env("COPY", copy.root());
+        shell.env("GIT_CONFIG_GLOBAL", checkout.path("no-settings"));
+        tools::run(&mut shell)
+    };
+    run(&copy, "git init -q --bare");
+    checkout.write("action.yml", "name: check");
+    checkout.write("large", "a build output");
+    run(
+        &checkout,
+        "git init -q && git config user.name a && git config user.email a && git add -A
+        git commit -qm first && git rm -q large && git commit -qm second",
+    );
+    let page = read("docs/guide/ci.md");
+    let mut blocks = manual::code_blocks(&page);
+    let printed = run(
+        &checkout,
+        blocks.find(|it| it.language == "sh").unwrap().code,
+    );
+
+    // The copy has one commit, which the commands print for the workflow's `COMMIT`.
+    assert_eq!(run(&copy, "git rev-list --all"), printed);
+    let objects = run(&copy, "git rev-list --all --objects");
+    assert!(objects.contains("action.yml"), "{objects}");
+    assert!(!objects.contains("large"), "{objects}");
+}
+
 #[test]
 #[ignore = "needs OpenTofu, binutils, curl and jq"]
 fn getting_started_guide_produces_a_workflow_that_blocks_a_breaking_change() {
     let repository = Repository::new();
     let files = &repository.files;
-    let pages = read("docs/guide/start.md") + &read(FIRST_WORKFLOW_PAGE);
-    // The rest of the page needs a cloud, so `tools::provider::guide` runs it.
-    let (page, _) = pages.split_once("## When the check fails").unwrap();
+    let pages = read("docs/guide/start.md") + &read("docs/guide/ci.md");
+    // The next section needs a cloud, so `tools::provider::guide` runs it.
+    let (page, _) = pages.split_once("### When the check fails").unwrap();
     let blocks = manual::code_blocks(page).filter(|block| block.language == "sh");
     let blocks = blocks.map(|block| json!({ "run": block.code }));
     // The shell blocks on the two pages, in order: print the version, check past commits, set up
-    // the repository, check a local edit, and commit the workflow.
-    let [version, history, set_up, try_edit, commit] = &Vec::from_iter(blocks)[..] else {
+    // the repository, check a local edit, copy the action, and commit the workflow.
+    let [version, history, set_up, try_edit, _, commit] = &Vec::from_iter(blocks)[..] else {
         panic!("the guide's commands no longer match the ones that this test runs");
     };
     // Move the backend's third line, `address = …`, to `backend.hcl`. The guide's `gantrycd-ls

@@ -3,7 +3,7 @@
 //!
 //! For example, a list of two strings is stored as `{"list": ["string", "string"]}`. A reference to
 //! a resource instance is stored by address, because its index can differ when the file is read
-//! back. `docs/contributing/stored-files.md` describes the format.
+//! back. `docs/contributing/formats.md` describes the format.
 
 use std::cell::LazyCell;
 

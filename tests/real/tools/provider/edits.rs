@@ -29,7 +29,7 @@ use crate::tools::provider::{check, text};
 const SHARED_TYPES: usize = 40;
 
 /// The cases in which `check` is known to miss an effect unless it is given the plan.
-/// `docs/contributing/trials.md` reports how many there are.
+/// `docs/accuracy.md` reports how many there are.
 const MISSED_WITHOUT_PLAN: &[&str] = &[
     // This edits a variable's default, which the pipeline might override.
     "deleted-key-in-default",

@@ -1,4 +1,4 @@
-//! Tests the how-to pages in `docs/guide` by following them with OpenTofu, one code block at a
+//! Tests the walkthroughs in `docs/guide` by following them with OpenTofu, one code block at a
 //! time:
 //!
 //! - The leading `hcl` blocks are files, named by a comment on their first line. Their stacks are
@@ -35,8 +35,8 @@ const TWO_ACCOUNTS: usize = 2;
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn steps_to_resolve_a_duplicate_work_as_written() {
-    let page = read_page("end-a-duplicate");
-    let (steps, _) = page.split_once("## If no stack keeps it").unwrap();
+    let page = read_section("duplicates", "## Resolve a duplicate");
+    let (steps, _) = page.split_once("### If no stack keeps it").unwrap();
     follow(steps, ONE_ACCOUNT);
 }
 
@@ -55,62 +55,62 @@ fn steps_to_resolve_a_duplicate_in_a_shared_module_do_not_destroy_the_object() {
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn steps_to_resolve_a_duplicate_between_workspaces_work_as_written() {
-    let page = read_page("special-duplicates");
-    let section = page.split_once("## Between workspaces").unwrap().1;
-    follow_in_workspaces(section, ONE_ACCOUNT, &["dev", "prod"]);
+    let section = read_section("duplicates", "### Between workspaces");
+    follow_in_workspaces(&section, ONE_ACCOUNT, &["dev", "prod"]);
 }
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn steps_to_keep_cloud_emulators_apart_with_realm_tags_work_as_written() {
-    follow(&read_page("keep-emulators-apart"), TWO_ACCOUNTS);
+    let section = read_section("duplicates", "## Keep emulators apart");
+    follow(&section, TWO_ACCOUNTS);
 }
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn steps_to_move_a_resource_work_as_written() {
-    follow(&read_page("move-a-resource"), ONE_ACCOUNT);
+    let section = read_section("changes", "## Move a resource to another stack");
+    follow(&section, ONE_ACCOUNT);
 }
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn steps_to_replace_a_shared_object_work_as_written() {
-    follow(&read_page("replace-a-shared-object"), ONE_ACCOUNT);
+    let section = read_section("changes", "## Replace an object that others use");
+    follow(&section, ONE_ACCOUNT);
 }
 
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn steps_to_retire_an_output_work_as_written() {
-    follow(&read_page("retire-an-output"), ONE_ACCOUNT);
+    follow(&read_section("changes", "## Retire an output"), ONE_ACCOUNT);
 }
 
-/// The CI workflow in the first half of the page is tested by `packaging::recipes`.
+/// The CI workflows on the same page are tested by `packaging::recipes`.
 #[test]
 #[ignore = "needs OpenTofu, the AWS provider and moto"]
 fn steps_to_fix_a_failing_pull_request_work_as_written() {
-    let page = read_page("protect-pull-requests");
-    follow(
-        page.split_once("## When the check fails").unwrap().1,
-        ONE_ACCOUNT,
-    );
+    follow(&read_section("ci", "### When the check fails"), ONE_ACCOUNT);
 }
 
-/// Follows a section of `special-duplicates.md`, in which the stack `owner` keeps the shared
+/// Follows a section of `duplicates.md`, in which the stack `owner` keeps the shared
 /// object. The steps may not edit or reapply that stack, so its final empty plan proves that its
 /// objects and their attached policies survived.
 fn assert_owner_is_unharmed(heading: &str, owner: &str) {
-    let page = read_page("special-duplicates");
-    let mut sections = page.split("\n## ");
-    let section = sections.find(|it| it.starts_with(heading)).unwrap();
+    let section = read_section("duplicates", &format!("### {heading}"));
     // Only the block that creates the owner's file names it, so no later block edits it.
     assert_eq!(section.matches(&format!("# {owner}/")).count(), 1);
     assert!(!section.contains(&format!("-chdir={owner} apply")));
-    follow(section, ONE_ACCOUNT);
+    follow(&section, ONE_ACCOUNT);
 }
 
 fn read_page(name: &str) -> String {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("docs/guide/{name}.md"));
     fs::read_to_string(path).unwrap()
+}
+
+fn read_section(page: &str, heading: &str) -> String {
+    manual::section(&read_page(page), heading).to_owned()
 }
 
 /// Follows a page against `cloud_count` emulated AWS accounts.

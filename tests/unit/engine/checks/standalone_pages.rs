@@ -55,8 +55,34 @@ fn every_procedure_that_help_text_refers_to_has_its_own_manual_page() {
         let (_, body) = page.split_once(&format!("{}\n\n", recipe.title())).unwrap();
         assert!(body.split_whitespace().count() > 20, "{page}");
     }
-    // Several recipes share `docs/guide/special-duplicates.md`. Each one's page includes that
-    // file's introduction, but not the other recipes.
+    // Several recipes share the section "Special cases of a duplicate". Each one's page includes
+    // its introduction, but not the other recipes.
     let page = standalone_page("between-workspaces", Medium::Report).unwrap();
     assert!(page.contains("First choose the owner") && !page.contains("Inside a shared module"));
+}
+
+#[test]
+fn every_released_page_name_still_prints_its_section_of_the_guide() {
+    for (name, phrase) in [
+        ("end-a-duplicate", "## 1. Choose the owner"),
+        ("keep-emulators-apart", "## 1. Give each emulator a realm"),
+        ("move-a-resource", "## 2. Finish the move"),
+        ("move-a-state", "tofu state push"),
+        ("next-apply", "## Check a real plan"),
+        ("replace-a-shared-object", "## 3. Delete the old object"),
+        ("retire-an-output", "## 1. Provide both outputs"),
+        ("special-duplicates", "## Between workspaces"),
+        ("special-moves", "## Merge two stacks"),
+        ("states", "## Require current state"),
+    ] {
+        let page = standalone_page(name, Medium::Report).unwrap();
+        assert!(page.starts_with("# ") && page.contains(phrase), "{page}");
+    }
+}
+
+#[test]
+fn link_to_a_part_of_a_guide_leads_to_the_smallest_page_that_contains_it() {
+    // This page links to "If the block uses count", a part of "One instance of a block".
+    let page = standalone_page("keep-an-object-by-hand", Medium::Editor).unwrap();
+    assert!(page.contains("](one-instance-of-a-block.md)"), "{page}");
 }

@@ -32,7 +32,7 @@ This page lists the resource types that gantrycd-ls has extra rules for, beyond 
 [Overlaps](identity.md#overlaps).
 
 - **New ID**: whether a new resource's identity can be \
-[predicted before its first apply](../guide/next-apply.md).
+[predicted before its first apply](../guide/changes.md#what-the-next-apply-does).
 - **Slot**: the attributes that identify the slot, and what happens when a second resource uses it.
 - **List**: the argument that is authoritative for all of the object's children or, for a child, \
 the types that can own it.
@@ -244,7 +244,7 @@ const IMPORT_EFFECTS: &str = indoc! {"
 
     ## Arguments that an import does not read
 
-    After an import, the arguments below force replacement or overwrite the object's secret, unless they are [listed in `ignore_changes`](../guide/move-a-resource.md#2-finish-the-move). A question mark means that the argument may have this effect, but it isn't certain.
+    After an import, the arguments below force replacement or overwrite the object's secret, unless they are [listed in `ignore_changes`](../guide/changes.md#2-finish-the-move). A question mark means that the argument may have this effect, but it isn't certain.
 
     Every AWS type with a ✓ after its import ID has been tested: the fix moved it using the real provider and moto, and the resulting plans kept the object and its secrets. A ✓ in the table below means that the test also set optional arguments that force replacement or are write-only, and the last column lists the ones it couldn't confirm. Everything else is based on the providers' source code and on offline plans.
 

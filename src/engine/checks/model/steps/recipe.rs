@@ -25,7 +25,7 @@ pub enum Recipe {
 }
 
 impl Recipe {
-    /// Returns the name to pass to `explain`, which is the anchor of the section's heading.
+    /// Returns the name to pass to `explain`.
     pub fn name(self) -> &'static str {
         match self {
             Self::ChooseOwner => "choose-the-owner",

@@ -1,8 +1,7 @@
 //! A stack is too large to analyze completely.
 //!
-//! gantrycd-ls [limits](../contributing/rules/limits.md) the time and memory it spends on each
-//! stack. Anything beyond a limit is treated as unknown, so findings may be missed. Resources in
-//! the state are still compared.
+//! gantrycd-ls limits the time and memory it spends on each stack. Anything beyond a limit is
+//! treated as unknown, so findings may be missed. Resources in the state are still compared.
 //!
 //! # Example
 //!
@@ -19,7 +18,41 @@
 //!
 //! # Fixed
 //!
-//! Split the stack or the change, [check a real plan](../guide/next-apply.md#check-a-real-plan), or
+//! The finding names the limit that was exceeded:
+//!
+//! | limit | what is unknown beyond it |
+//! |---|---|
+//! | 150 levels of nesting | The argument, or the JSON or YAML file |
+//! | 127 levels of nesting in `jsondecode` | The result |
+//! | 500 levels of expressions and references | The value |
+//! | 8 MiB in a file that a function reads | The result |
+//! | 20,000 files and directories below a `fileset` | The result |
+//! | 200,000 elements in one value | The value |
+//! | 8 MiB of text in one value | The value |
+//! | 1,000,000 steps in one expression | The rest of it |
+//! | 2,000,000 steps in one stack | All remaining values |
+//! | 64 MiB of text from the functions of one stack | All remaining values |
+//! | 500,000 elements in all values of one stack | The remaining values |
+//! | 50,000 instances in one stack | The remaining instances |
+//! | 32 levels of module calls | Deeper modules |
+//! | 10,000 module calls in one stack | The remaining modules |
+//! | 10,000 loop elements in a block that reads outputs | The outputs that it reads |
+//! | 256 runs in the matrix of a workflow job | The matrix values, without a note |
+//! | 1 MiB that expressions insert into a workflow text | The remaining expressions, without a note |
+//! | 1 MiB in a script of a workflow | Any variable, without a note |
+//! | 200,000 files and directories below an `external` path | The remaining state files |
+//! | 128 expressions behind an unknown argument | The objects that it refers to, without a note |
+//! | 2 stacks that pass on the value of an output | The effect further downstream |
+//! | 64 possible origins of a moved resource | The move |
+//! | 256 pairs of stacks that lose and gain one type | A move with a new address and an unknown ID |
+//! | 20,000 pairs of an old and a new resource | A move that no address or ID matches |
+//! | 16 possible new keys of a moved resource | A move between `count` and `for_each` |
+//! | 64 possible new addresses of a data source | Whether it reads the same object |
+//!
+//! Smaller limits produce no note, such as 64 KiB in a file that a function hashes or encodes,
+//! 10,000 values in a state's outputs, and 48 levels in a state attribute.
+//!
+//! Split the stack or the change, [check a real plan](../guide/changes.md#check-a-real-plan), or
 //! reduce the highlighted value:
 //!
 //! ```hcl

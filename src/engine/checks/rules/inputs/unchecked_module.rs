@@ -20,9 +20,9 @@
 //! # Fixed
 //!
 //! Use the "Download the modules" quick fix, or run
-//! `gantrycd-ls refresh --modules --since origin/main`. [Downloading](../reference/modules.md)
-//! doesn't need cloud credentials. If it fails because the version doesn't exist, correct the
-//! version:
+//! `gantrycd-ls refresh --modules --since origin/main`.
+//! [Downloading](../guide/states.md#remote-modules) doesn't need cloud credentials. If it fails
+//! because the version doesn't exist, correct the version:
 //!
 //! ```hcl
 //! #- live/orders/main.tf

@@ -22,7 +22,7 @@
 //!   the stack's directory, which leaves no unencrypted copy on disk.
 //! - If git-crypt encrypted the file, run `git-crypt unlock` first.
 //! - If you wrote the file yourself, check it against
-//!   [the format](../reference/json.md#inventories).
+//!   [the format](../contributing/formats.md#inventories).
 //! - If the state is in a remote backend, run `gantrycd-ls refresh STACK`.
 //!
 //! Here, `terraform apply -refresh-only` upgrades the state to format 4:

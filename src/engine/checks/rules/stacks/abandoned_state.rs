@@ -6,6 +6,9 @@
 //! This can happen when you change the backend's `key`, bucket or type, split it into several
 //! `-backend-config` files, or move a Terragrunt unit.
 //!
+//! Renaming an HCP Terraform workspace or removing a backend is usually deliberate, so it is only a
+//! note, unless cached state shows resources being left behind.
+//!
 //! # Example
 //!
 //! You change the key of a stack that was applied with `jobs`:

@@ -3,6 +3,8 @@
 //! When a change spans two stacks, applying them in the wrong order can delete an object that's
 //! still in use, or reference one that doesn't exist yet.
 //!
+//! If two stacks each have to wait for the other, the note becomes a warning.
+//!
 //! # Example
 //!
 //! Stack `live/web` has deployed a record in zone `old`. You move the record and delete that zone

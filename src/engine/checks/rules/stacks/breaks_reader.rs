@@ -5,6 +5,10 @@
 //!
 //! This is an error when a downstream plan is certain to fail, and a warning otherwise.
 //!
+//! It is only a note if the downstream stack has empty state or probably keeps working, as when the
+//! ID is only in `triggers` or under `ignore_changes`. A replacement that keeps its ID is only
+//! reported if something still breaks, as with a table that comes back empty.
+//!
 //! # Example
 //!
 //! After applying both stacks, you disable the topic with `count = 0`:
@@ -29,10 +33,10 @@
 //! # Fixed
 //!
 //! Revert the edit if it
-//! [hasn't been applied anywhere](../guide/next-apply.md#if-the-edit-may-be-applied), or
-//! [keep the object](../guide/next-apply.md#the-fix-keep-the-object) with a `removed` block. See
-//! also how to [replace an object](../guide/replace-a-shared-object.md) or
-//! [retire an output](../guide/retire-an-output.md) safely.
+//! [hasn't been applied anywhere](../guide/changes.md#if-the-edit-may-be-applied), or
+//! [keep the object](../guide/changes.md#the-fix-keep-the-object) with a `removed` block. See
+//! also how to [replace an object](../guide/changes.md#replace-an-object-that-others-use) or
+//! [retire an output](../guide/changes.md#retire-an-output) safely.
 //!
 //! If the topic must go, first switch the downstream stack to another topic and apply it:
 //!

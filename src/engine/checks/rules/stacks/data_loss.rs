@@ -2,7 +2,7 @@
 //!
 //! A replacement table or bucket starts empty, and a replacement key can't decrypt existing data.
 //! This matters even with only one stack. The editor and `check --since` also report a loss that
-//! [depends on an unknown value](../reference/since.md#when-a-loss-is-in-doubt), and say what they
+//! [depends on an unknown value](../guide/reports.md#when-a-loss-is-in-doubt), and say what they
 //! assume.
 //!
 //! If you intend the loss, [accept it with a comment](../guide/reports.md#accept-a-loss). Losing
@@ -25,8 +25,9 @@
 //!
 //! # Fixed
 //!
-//! If you're moving the block to another stack, [finish the move](../guide/move-a-resource.md).
-//! Here, restore the name, provided that the new one hasn't been applied anywhere yet:
+//! If you're moving the block to another stack,
+//! [finish the move](../guide/changes.md#move-a-resource-to-another-stack). Here, restore the name,
+//! provided that the new one hasn't been applied anywhere yet:
 //!
 //! ```hcl
 //! #- live/shop/main.tf

@@ -31,8 +31,9 @@
 //!
 //! # Fixed
 //!
-//! Remove one of the data sources and apply, or [move the object](../guide/move-a-resource.md) to
-//! another stack. Don't just cut and paste its block, which would destroy the object.
+//! Remove one of the data sources and apply, or
+//! [move the object](../guide/changes.md#move-a-resource-to-another-stack) to another stack. Don't
+//! just cut and paste its block, which would destroy the object.
 //!
 //! ```hcl
 //! #- network/main.tf

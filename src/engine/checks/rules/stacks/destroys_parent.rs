@@ -4,6 +4,8 @@
 //! plan doesn't show. Other objects can't be deleted until they're empty, so the apply fails
 //! halfway.
 //!
+//! If the contents aren't in the other stack's state yet, this is only a warning.
+//!
 //! # Example
 //!
 //! After applying both stacks, you disable the zone that contains the record:

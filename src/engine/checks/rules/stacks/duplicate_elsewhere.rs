@@ -1,7 +1,8 @@
 //! A stack in another repository manages the same object.
 //!
 //! Each apply overwrites the other team's changes, and deleting either resource destroys the object
-//! for both. This check requires the [organization index](../guide/organization-index.md).
+//! for both. This check requires the
+//! [organization index](../guide/several-repositories.md#the-organization-index).
 //!
 //! # Example
 //!
@@ -21,8 +22,9 @@
 //!
 //! # Fixed
 //!
-//! Agree on one owner and [resolve the duplicate](../guide/end-a-duplicate.md). The stack giving up
-//! the queue applies this code, where the `removed` block prevents it from being destroyed:
+//! Agree on one owner and [resolve the duplicate](../guide/duplicates.md#resolve-a-duplicate). The
+//! stack giving up the queue applies this code, where the `removed` block prevents it from being
+//! destroyed:
 //!
 //! ```hcl
 //! #- live/web/main.tf

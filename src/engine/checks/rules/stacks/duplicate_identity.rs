@@ -6,6 +6,10 @@
 //! If an ID depends on a variable's default that no state confirms, this is only a warning, because
 //! your pipeline may pass another value. [Declare that value](../reference/settings.md#variables) to be sure.
 //!
+//! It is a note if the next apply resolves the duplicate, a stack
+//! [may never be deployed](../reference/identity.md#tentative-identities), or a resource's tags are
+//! unknown.
+//!
 //! # Example
 //!
 //! This bucket is in both stacks' state:
@@ -33,13 +37,14 @@
 //! just give that one another name.
 //!
 //! If they're different objects with the same ID, as in two LocalStack emulators,
-//! [distinguish them with a tag](../guide/keep-emulators-apart.md).
+//! [distinguish them with a tag](../guide/duplicates.md#keep-emulators-apart).
 //!
-//! Otherwise, [keep the resource in one stack](../guide/end-a-duplicate.md), replace it in the
-//! other with the code below, and apply. Without the `removed` block, that apply would destroy the
-//! bucket. Treat attached resources such as policies the same way.
-//! [Single instances and shared modules](../guide/special-duplicates.md) need different steps. If every
-//! stack gives the object up, you get [a warning](../guide/end-a-duplicate.md#if-no-stack-keeps-it).
+//! Otherwise, [keep the resource in one stack](../guide/duplicates.md#resolve-a-duplicate), replace
+//! it in the other with the code below, and apply. Without the `removed` block, that apply would
+//! destroy the bucket. Treat attached resources such as policies the same way.
+//! [Single instances and shared modules](../guide/duplicates.md#special-cases-of-a-duplicate) need
+//! different steps. If every stack gives the object up, you get
+//! [a warning](../guide/duplicates.md#if-no-stack-keeps-it).
 //!
 //! ```hcl
 //! #- live/legacy/main.tf

@@ -3,6 +3,8 @@
 //! The reference passes `validate` but fails at plan time. This check follows
 //! `terraform_remote_state`, `tfe_outputs` and Terragrunt's `dependency`, and works without state.
 //!
+//! A reference with a fallback, such as `try`, isn't reported.
+//!
 //! # Example
 //!
 //! ```hcl

@@ -3,6 +3,9 @@
 //! If you copy a directory or backend file without changing its `key`, the copy's first apply loads
 //! the original's state and destroys every resource that the copy doesn't declare.
 //!
+//! This is only a warning if gantrycd-ls can't name a resource that would be destroyed. Partial
+//! backends aren't reported.
+//!
 //! # Example
 //!
 //! You copy the deployed `orders` stack to create `search`. Both backends are flagged, and `orders`

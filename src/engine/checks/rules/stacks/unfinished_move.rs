@@ -46,7 +46,8 @@
 //!
 //! Use the "Finish the move" quick fix, or run `gantrycd-ls finish-move --write`. Either adds the
 //! blocks below, plus `ignore_changes` where the import needs it. Apply `live/files` first, then
-//! `live/shop`, as described in [Move a resource](../guide/move-a-resource.md).
+//! `live/shop`, as described in
+//! [Move a resource](../guide/changes.md#move-a-resource-to-another-stack).
 //!
 //! ```hcl
 //! #- live/shop/main.tf

@@ -35,9 +35,9 @@
 //!
 //! # Fixed
 //!
-//! Set the account in [`scopes`](../reference/scopes.md), or take the resource out of the comparison with
-//! an [ignore comment](../reference/identity.md#ignore-comment). If both stacks turn out to use the same
-//! account, the note becomes an error. Here, `live/test` has its own:
+//! Set the account in [`scopes`](../guide/repository.md#scopes), or take the resource out of the
+//! comparison with an [ignore comment](../reference/identity.md#ignore-comment). If both stacks
+//! turn out to use the same account, the note becomes an error. Here, `live/test` has its own:
 //!
 //! ```hcl
 //! #- gantrycd.hcl

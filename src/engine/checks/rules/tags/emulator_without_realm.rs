@@ -21,7 +21,8 @@
 //!
 //! # Fixed
 //!
-//! [Set a realm](../guide/keep-emulators-apart.md) in `default_tags` (`default_labels` for Google):
+//! [Set a realm](../guide/duplicates.md#keep-emulators-apart) in `default_tags` (`default_labels`
+//! for Google):
 //!
 //! ```hcl
 //! #- emulators/alice/main.tf

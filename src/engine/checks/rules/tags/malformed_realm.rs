@@ -4,7 +4,8 @@
 //! with an invalid realm aren't checked for duplicates or dependencies.
 //!
 //! When the tag's value is unknown, for example because your pipeline passes it in, gantrycd-ls checks
-//! the realm recorded in the state instead.
+//! the realm recorded in the state instead. If the tag calls a function, which may correct the
+//! value, that is only a note.
 //!
 //! # Example
 //!

@@ -3,7 +3,7 @@
 //! stacks. It identifies the object with *templates*, which say how to build a value from the
 //! resource's attributes: `name|lower` is the name in lowercase, for example.
 //!
-//! The full format is in `docs/contributing/provider-file-format.md`.
+//! The full format is in `docs/reference/provider-files.md`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
