@@ -63,6 +63,7 @@ mod resource_type;
 mod row;
 pub mod search;
 mod sensitive_attributes;
+mod setting;
 pub mod shown_id;
 pub mod shown_key;
 pub mod spelled_names;
@@ -101,6 +102,7 @@ pub use provider_file::UserFile;
 pub use resource_type::{ResourceType, object_noun};
 pub use row::{MissingValues, NamedTexts, RowAttributes, RowTags, SENSITIVE, StateRow};
 pub use sensitive_attributes::SensitiveAttributes;
+pub use setting::Setting;
 pub use tables::TableSummary;
 
 /// Internal items exposed only for tests in other crates.
@@ -121,6 +123,6 @@ pub mod internals {
     pub use crate::resource_type::SecondResource;
     pub use crate::resource_type::schema_names::{has_unchecked_data_source, schema_names};
     pub use crate::tables::types_file::cut_out_rows;
-    pub use crate::tables::{TABLES, load_all_rows, load_all_rules};
+    pub use crate::tables::{TABLES, list_other_stores, load_all_rows, load_all_rules};
     pub use crate::template::normal_form::NormalForm;
 }

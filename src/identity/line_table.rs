@@ -56,6 +56,10 @@ impl<Line> LineTable<Line> {
         }
     }
 
+    pub(crate) fn names(&self) -> impl Iterator<Item = &'static str> {
+        self.types.keys().copied()
+    }
+
     pub fn find(&self, resource_type: &str) -> Option<&Line>
     where
         Line: Deserialize<'static>,

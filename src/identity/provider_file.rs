@@ -19,7 +19,7 @@ use serde::de::IgnoredAny;
 use super::overlap::{OverlapRule, Scopes};
 use super::tables::{RowSource, TypesFile};
 use super::template::ValueTemplate;
-use super::{EndpointSource, ImportRule, ProviderRules, ResourceType};
+use super::{EndpointSource, ImportRule, ProviderRules, ResourceType, Setting};
 
 pub(crate) use mistakes::FileMistake;
 pub use user_files::UserFile;
@@ -56,6 +56,9 @@ struct TypeFacts {
     holds_data: bool,
     may_hold_data: bool,
     is_key: bool,
+    loses: Option<&'static str>,
+    holds_no_data_with: Vec<Setting>,
+    holds_data_if_ignored: Vec<&'static str>,
 }
 
 impl ProviderFile {
@@ -99,6 +102,9 @@ impl ProviderFile {
             row.names = facts.names;
             row.may_hold_data = facts.may_hold_data;
             (row.holds_data, row.is_key) = (facts.holds_data, facts.is_key);
+            row.loses = facts.loses;
+            row.holds_no_data_with = facts.holds_no_data_with;
+            row.holds_data_if_ignored = facts.holds_data_if_ignored;
         }
         for rule in self.rules {
             for &name in rule.types.names() {

@@ -13,6 +13,7 @@
 mod comparison;
 mod digest;
 mod recorded;
+mod value_rule;
 mod versions;
 
 use std::collections::BTreeMap;
@@ -25,9 +26,10 @@ use smallvec::SmallVec;
 use super::line_table::{CloudTables, LineTable};
 use super::{CLOUDS, Mode, ResourceType};
 
-pub use comparison::{ArgumentChange, ConfiguredArgument};
+pub use comparison::{AppliedArgument, ArgumentChange, ConfiguredArgument};
 pub use digest::ValueDigest;
 pub use recorded::{FoundValue, PathHash, RecordedArguments};
+pub use value_rule::ValueRule;
 pub use versions::ProviderVersion;
 use versions::{VersionEffect, VersionEffects};
 
@@ -41,8 +43,13 @@ pub struct ComparedArgument {
     traits: SmallVec<ArgumentTrait, 8>,
     /// The value that the provider plans when the argument is omitted.
     default: Box<[ValueDigest]>,
-    /// For a switch that only forces replacement in one direction, the new value that does.
-    replacing_value: Option<bool>,
+    /// The same value as a string, for [`Self::rule`] to compare.
+    default_text: Box<str>,
+    /// Decides which new values force replacement. Only [`Self::in_version`] returns arguments that
+    /// have one.
+    rule: Option<&'static ValueRule>,
+    /// A copy of the argument for each of its value rules, oldest first.
+    ruled: Vec<Self>,
     /// How the effect varies by provider version. `None` if all versions agree.
     versions: Option<Box<VersionedArgument>>,
 }
@@ -53,8 +60,6 @@ struct VersionedArgument {
     /// A copy of the argument with [`ArgumentTrait::May`] added, for versions in which replacement
     /// is uncertain.
     possible: ComparedArgument,
-    /// Like `possible`, but with a `replacing_value`.
-    one_way: ComparedArgument,
 }
 
 /// A property of an argument. Any new value forces replacement unless the argument has
@@ -134,6 +139,27 @@ impl ArgumentList {
         }
         self.0 = arguments.into();
     }
+
+    /// Attaches a type's value rules, and adds their arguments if the tables lack them.
+    fn add_rules(&mut self, rules: &'static [ValueRule]) {
+        let mut arguments = std::mem::take(&mut self.0).into_vec();
+        for rule in rules {
+            let found = arguments.binary_search_by_key(&rule.argument, |it| it.path);
+            let at = found.unwrap_or_else(|at| {
+                let computed = rule.is_computed.then_some(ArgumentTrait::Computed);
+                let traits = computed.into_iter().chain([ArgumentTrait::May]);
+                let facts = traits.map(TableFact::ArgumentTrait).collect();
+                arguments.insert(at, ComparedArgument::new(rule.argument, facts));
+                at
+            });
+            let ruled = ComparedArgument {
+                rule: Some(rule),
+                ..arguments[at].to_possible()
+            };
+            arguments[at].ruled.push(ruled);
+        }
+        self.0 = arguments.into();
+    }
 }
 
 /// Describes the results of a data source that stay the same as long as its arguments do.
@@ -149,6 +175,7 @@ impl ComparedArgument {
     fn new(path: &'static str, facts: Vec<TableFact>) -> Self {
         let mut traits = SmallVec::new();
         let mut default = Vec::new();
+        let mut default_text = Box::default();
         let mut effects = None;
         for fact in facts {
             match fact {
@@ -159,6 +186,7 @@ impl ComparedArgument {
                 } => default.extend(elements.iter().map(ValueDigest::from_json)),
                 TableFact::Default { default: value } => {
                     default.push(ValueDigest::from_json(&value));
+                    default_text = value.to_string().trim_matches('"').into();
                 }
             }
         }
@@ -171,7 +199,9 @@ impl ComparedArgument {
             path_hashes: starts.collect(),
             traits,
             default: default.into(),
-            replacing_value: None,
+            default_text,
+            rule: None,
+            ruled: Vec::new(),
             versions: None,
         };
         argument.set_versions(effects);
@@ -180,30 +210,35 @@ impl ComparedArgument {
 
     fn set_versions(&mut self, effects: Option<VersionEffects>) {
         self.versions = effects.map(|effects| {
-            let mut possible = self.clone();
-            possible.traits.push(ArgumentTrait::May);
-            let one_way = Self {
-                replacing_value: effects.replacing_value(),
-                ..possible.clone()
-            };
-            Box::new(VersionedArgument {
-                effects,
-                possible,
-                one_way,
-            })
+            let possible = self.to_possible();
+            Box::new(VersionedArgument { effects, possible })
         });
+    }
+
+    /// Returns a copy for which a new value alone doesn't prove a replacement.
+    fn to_possible(&self) -> Self {
+        let mut possible = Self {
+            ruled: Vec::new(),
+            versions: None,
+            ..self.clone()
+        };
+        possible.traits.push(ArgumentTrait::May);
+        possible
     }
 
     /// Returns the argument as a given provider version treats it. Returns `None` if it never
     /// forces replacement in that version, or if the version matters but is unknown.
-    pub fn in_version(&self, version: impl FnOnce() -> Option<ProviderVersion>) -> Option<&Self> {
+    pub fn in_version(&self, version: impl Fn() -> Option<ProviderVersion>) -> Option<&Self> {
+        let is_in_force = |it: &&Self| it.rule.is_some_and(|rule| rule.since <= version());
+        if let Some(ruled) = self.ruled.iter().rfind(is_in_force) {
+            return Some(ruled);
+        }
         let Some(versions) = &self.versions else {
             return Some(self);
         };
         match versions.effects.find(version()?) {
             VersionEffect::Replaces => Some(self),
             VersionEffect::May => Some(&versions.possible),
-            VersionEffect::WhenOn | VersionEffect::WhenOff => Some(&versions.one_way),
             VersionEffect::Never => None,
         }
     }
@@ -226,6 +261,11 @@ impl ComparedArgument {
     pub fn has(&self, wanted: ArgumentTrait) -> bool {
         self.traits.contains(&wanted)
     }
+
+    /// Whether comparing the argument takes its actual values, rather than just their digests.
+    pub fn has_value_rule(&self) -> bool {
+        self.rule.is_some() || !self.ruled.is_empty()
+    }
 }
 
 static TABLES: CloudTables<ArgumentList> = CloudTables::new(|cloud| cloud.replaces);
@@ -247,6 +287,7 @@ impl ReplacementTable {
         let known = self.0.find_with(resource_type, |list| {
             let line = differences().and_then(|it| it.parse(resource_type));
             list.add_differences(line.unwrap_or_default());
+            list.add_rules(&ResourceType::find(resource_type).value_rules);
         });
         // The type may only exist in older provider versions.
         known.or_else(|| differences()?.find(resource_type))

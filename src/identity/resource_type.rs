@@ -24,8 +24,9 @@ use super::mention::{BindingAttributes, FurtherId, IdHash, ObjectPart, find_ids,
 use super::naming::is_name_argument;
 use super::overlap::{CLOUD_SCOPE, OverlapRole, OverlapRule, OverlapType};
 use super::placeholder::has_placeholder;
-use super::replacement::{ArgumentList, ProviderVersion, StableResults};
+use super::replacement::{ArgumentList, ProviderVersion, StableResults, ValueRule};
 use super::search::{GENERATED_ATTRIBUTE, SearchType};
+use super::setting::Setting;
 use super::tables::find_row;
 use super::template::{
     KeyInput, KeySource, KeyValues, ValueTemplate, as_flag, at_path, known, normalize, split_path,
@@ -88,6 +89,8 @@ pub struct ResourceType {
     /// The top-level arguments that can force replacement, but that `replaces.json` can't cover,
     /// such as scripts, secrets, deeply nested blocks and arguments from newer provider releases.
     pub may_replace: Vec<&'static str>,
+    /// The rules for arguments that only some new values replace, oldest provider version first.
+    pub value_rules: Vec<ValueRule>,
     /// For a type that `tags.json` lists without a tags argument, the provider version that removed
     /// the argument.
     pub tags_removed_in: Option<ProviderVersion>,
@@ -146,11 +149,21 @@ pub struct ResourceType {
     /// Whether the objects are encryption keys, so that losing one makes other objects' data
     /// unreadable.
     pub is_key: bool,
-    /// For a type that doesn't hold data, a phrase for what is lost when an object is recreated,
-    /// such as "its messages".
+    /// What is lost when an object is recreated, if messages shouldn't call it "its data". Unless the
+    /// type holds data, the loss is a lesser one, such as "its IP address".
     pub loses: Option<&'static str>,
     /// Whether some objects contain more than their block describes, as a Helm release can.
-    pub(super) may_hold_data: bool,
+    pub may_hold_data: bool,
+    /// The settings that mean an object's data lives elsewhere, as a view's or a replica's does, or
+    /// is archived on destroy.
+    pub holds_no_data_with: Vec<Setting>,
+    /// The setting that overrides `holds_no_data_with`, because it turns a replica into a primary.
+    promoted_with: Option<Setting>,
+    /// For a type that doesn't hold data, the arguments whose real value was set outside Terraform
+    /// if `ignore_changes` lists them.
+    pub holds_data_if_ignored: Vec<&'static str>,
+    /// Whether the provider keeps a destroyed object unless a `deletion_policy` says otherwise.
+    pub is_abandoned_by_default: bool,
     /// Whether each new resource generates fresh values, like a random suffix.
     pub is_generated: bool,
     /// For a type without a generated `replaces.json`, the arguments that replace or update its
@@ -265,6 +278,9 @@ impl ResourceType {
         self.keys.references = take(&mut self.references);
         for name in self.stable_results.iter().flat_map(|it| &it.lists) {
             self.keys.keep(Mode::Data, name, &[]);
+        }
+        for rule in &self.value_rules {
+            self.keys.keep(Mode::Managed, rule.argument, &[]);
         }
         for name in self
             .parts
@@ -492,6 +508,16 @@ impl ResourceType {
     /// Whether recreating an object is known to lose something.
     pub fn has_content(&self) -> bool {
         self.is_irreplaceable() || self.loses.is_some()
+    }
+
+    /// Whether an object's data lives elsewhere, given a test for the settings that it has.
+    pub fn holds_no_data(&self, has: impl Fn(Setting) -> bool) -> bool {
+        self.holds_no_data_with.iter().any(|it| has(*it)) && !self.promoted_with.is_some_and(has)
+    }
+
+    /// Names what recreating an object loses, if that is something other than data or a key.
+    pub fn lesser_loss(&self) -> Option<&'static str> {
+        self.loses.filter(|_| !self.is_irreplaceable())
     }
 
     /// Whether the table entry shows that a recreated object is as good as the original.

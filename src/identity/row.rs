@@ -10,10 +10,9 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 use serde::{Deserialize, Serialize};
-use smallvec::SmallVec;
 
 use super::mention::OwnName;
-use super::replacement::{ComparedArgument, RecordedArguments, ValueDigest};
+use super::replacement::{AppliedArgument, ComparedArgument, RecordedArguments};
 use super::search::Property;
 use super::{Address, IdHash, IdSource, Mention};
 
@@ -61,14 +60,20 @@ impl StateRow {
         }
     }
 
-    /// Returns the arguments that can force replacement, each with the digests of its values in the
-    /// state.
+    /// Returns the arguments that can force replacement, each with what the state says about it.
     pub fn compared_arguments(
         &self,
-    ) -> impl Iterator<Item = (&'static ComparedArgument, SmallVec<ValueDigest, 4>)> {
-        self.attributes.arguments.iter().flat_map(|recorded| {
+    ) -> impl Iterator<Item = (&'static ComparedArgument, AppliedArgument)> {
+        self.attributes.arguments.iter().flat_map(move |recorded| {
             let arguments = ComparedArgument::list(self.address.mode, &self.address.resource_type);
-            (arguments.iter().enumerate()).map(|(position, it)| (it, recorded.get(position)))
+            arguments.iter().enumerate().map(move |(position, it)| {
+                let text = it.has_value_rule().then(|| self.attributes.text(it.path));
+                let applied = AppliedArgument {
+                    digests: recorded.get(position),
+                    text: text.flatten().filter(|it| *it != SENSITIVE).cloned(),
+                };
+                (it, applied)
+            })
         })
     }
 
@@ -115,6 +120,8 @@ pub struct RowAttributes {
     pub is_complete: bool,
     /// Whether an argument makes the provider keep the object when Terraform destroys the resource.
     pub survives_destroy: bool,
+    /// Whether an argument shows that the object's data lives elsewhere, as a replica's does.
+    pub holds_no_data: bool,
     /// Whether the state marks an attribute that may be part of the ID as sensitive.
     pub has_sensitive_name: bool,
     /// The IDs and names of other objects that appear in the attributes, sorted and deduplicated.

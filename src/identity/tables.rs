@@ -12,6 +12,7 @@ use std::sync::LazyLock;
 
 use rustc_hash::FxHashMap;
 
+use super::line_table::LineTable;
 use super::overlap::{OverlapRule, RuleId};
 use super::provider_file::ProviderFile;
 use super::{CLOUDS, Mode, ResourceType, UserFile};
@@ -46,6 +47,10 @@ static TYPES_WITHOUT_OBJECTS: LazyLock<FxHashMap<&str, Box<ResourceType>>> = Laz
     rows
 });
 
+/// The types that hold data in providers that have no table of their own.
+static OTHER_STORES: LazyLock<LineTable<Box<ResourceType>>> =
+    LazyLock::new(|| LineTable::split(include_str!("other_stores.json")));
+
 static EMPTY_ROW: LazyLock<ResourceType> = LazyLock::new(ResourceType::default);
 
 pub(crate) fn find_row(resource_type: &str) -> &'static ResourceType {
@@ -55,10 +60,17 @@ pub(crate) fn find_row(resource_type: &str) -> &'static ResourceType {
     if let Some(row) = TYPES_WITHOUT_OBJECTS.get(resource_type) {
         return row;
     }
-    match UserFile::for_type(resource_type) {
-        Some(file) => file.table.find(resource_type),
-        None => &EMPTY_ROW,
-    }
+    let row = UserFile::for_type(resource_type).map(|file| file.table.find(resource_type));
+    // A user's provider file only overrides the types that it lists.
+    (row.filter(|it| it.is_listed))
+        .or_else(|| Some(OTHER_STORES.find(resource_type)?))
+        .or(row)
+        .unwrap_or(&EMPTY_ROW)
+}
+
+/// Lists the types that hold data in providers that have no table of their own.
+pub fn list_other_stores() -> impl Iterator<Item = &'static str> {
+    OTHER_STORES.names()
 }
 
 /// Returns the tables of all user-supplied provider files, including superseded versions.

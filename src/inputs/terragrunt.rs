@@ -27,6 +27,7 @@ mod generated;
 mod guards;
 mod hooks;
 mod inspection;
+mod known_syntax;
 mod merge;
 mod mocks;
 mod output_references;

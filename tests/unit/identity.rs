@@ -23,7 +23,9 @@ mod resource_type;
 mod rule;
 mod search;
 mod spelled_names;
+mod stores_page;
 mod tables;
+mod value_rules;
 
 use gantrycd_identity::{IdentityRegistry, NoIdentity, TagScheme};
 

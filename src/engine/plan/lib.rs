@@ -42,11 +42,12 @@ mod real_plan;
 mod stacks;
 pub mod uses;
 
+pub use evaluation::contents::declares_content;
 pub use evaluation::{
     BlockInstances, Evaluation, Evidence, InspectedExpression, InspectedValue, InstanceId,
     OutputSource, Repetition, TagsRejection, argument_or_blocks_value, argument_values,
-    find_recorded_reads, find_support, find_tags_rejection, gets_identity, instance_count,
-    known_resource_types, may_reject_tags, missing_support, takes_tags,
+    find_named_paths, find_recorded_reads, find_support, find_tags_rejection, gets_identity,
+    instance_count, known_resource_types, may_reject_tags, missing_support, takes_tags,
 };
 pub use gantrycd_identity::{OnConflict, object_noun};
 pub use model::{

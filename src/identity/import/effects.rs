@@ -12,7 +12,7 @@ use serde::Deserialize;
 use serde_json::Value as Json;
 
 use crate::line_table::CloudTables;
-use crate::replacement::ValueDigest;
+use crate::replacement::{AppliedArgument, ValueDigest};
 use crate::template::split_path;
 use crate::{ResourceType, StateRow};
 
@@ -131,7 +131,7 @@ impl UnreadArgument {
     /// Whether a resource instance was last applied with a value that would be harmful after an
     /// import. Returns `None` if the state doesn't show the value.
     pub fn is_harmful_in(self, row: &StateRow) -> Option<bool> {
-        let (_, digests) = row
+        let (_, AppliedArgument { digests, .. }) = row
             .compared_arguments()
             .find(|(argument, _)| argument.path == self.path)?;
         if digests.contains(&ValueDigest::Unknown) {

@@ -6,6 +6,7 @@
 //! [`ArgumentChange::Replaces`] requires a difference that the provider can't have introduced
 //! itself.
 
+use arcstr::ArcStr;
 use smallvec::SmallVec;
 
 use super::recorded::predict_recorded_values;
@@ -39,6 +40,16 @@ pub struct ConfiguredArgument {
     pub is_omitted: bool,
     /// Whether there are additional values that are unknown, and so missing from `digests`.
     pub has_more: bool,
+    /// The last known value, if the argument has a value rule.
+    pub text: Option<ArcStr>,
+}
+
+/// What the last apply recorded for an argument.
+#[derive(Default)]
+pub struct AppliedArgument {
+    pub digests: SmallVec<ValueDigest, 4>,
+    /// The value itself, if the argument has a value rule and is set.
+    pub text: Option<ArcStr>,
 }
 
 impl ComparedArgument {
@@ -46,41 +57,64 @@ impl ComparedArgument {
     /// is replaced.
     pub fn compare(
         &self,
-        recorded: &[ValueDigest],
+        applied: &AppliedArgument,
         configured: &ConfiguredArgument,
     ) -> ArgumentChange {
+        if let Some(change) = self.apply_value_rule(applied, configured) {
+            return change;
+        }
         let comparison = Comparison {
             argument: self,
-            recorded,
+            recorded: &applied.digests,
             configured,
         };
         match comparison.find_change() {
-            ArgumentChange::Replaces if let Some(replacing) = self.replacing_value => {
-                let is_on = configured.digests.contains(&ValueDigest::from_bool(true));
-                choose(is_on != replacing, ArgumentChange::Replaces)
-            }
             ArgumentChange::Replaces if self.has(ArgumentTrait::May) => ArgumentChange::MayReplace,
             change => change,
         }
     }
 
-    /// Returns the digests that applying `configured` would leave in the state, for comparing two
-    /// versions of a configuration.
-    pub fn predict_recorded(&self, configured: ConfiguredArgument) -> SmallVec<ValueDigest, 4> {
+    /// Judges the argument by its value rule. Returns `None` if it has none, or unless it has one
+    /// known value on each side.
+    pub fn apply_value_rule(
+        &self,
+        applied: &AppliedArgument,
+        configured: &ConfiguredArgument,
+    ) -> Option<ArgumentChange> {
+        let rule = self.rule?;
+        let old = match (&applied.digests[..], &applied.text) {
+            ([ValueDigest::Unknown] | [_, _, ..], _) => return None,
+            (_, Some(text)) => text,
+            ([] | [ValueDigest::False | ValueDigest::NoBlock], None) => "",
+            ([value], None) => self.is_default(*value).then_some(&*self.default_text)?,
+        };
+        let new = match (&configured.digests[..], &configured.text) {
+            _ if configured.has_more || configured.blocks != 1 => return None,
+            ([_], Some(text)) => text,
+            ([], _) if !self.has(ArgumentTrait::Computed) => &*self.default_text,
+            _ => return None,
+        };
+        Some(rule.judge(old, new))
+    }
+
+    /// Returns what applying `configured` would leave in the state, for comparing two versions of a
+    /// configuration.
+    pub fn predict_applied(&self, mut configured: ConfiguredArgument) -> AppliedArgument {
         // A provider may record a block that was never configured, but doesn't invent a named one.
-        if configured.blocks == 0
+        let lacks_block = configured.blocks == 0
             && !configured.has_more
             && self.path.ends_with(".name")
-            && !self.has(ArgumentTrait::Computed)
-        {
-            return [ValueDigest::NoBlock].into();
-        }
-        let predicted = predict_recorded_values(self, configured);
-        let mut digests = predicted.unwrap_or_else(|| [ValueDigest::Unknown].into());
+            && !self.has(ArgumentTrait::Computed);
+        let text = configured.text.take();
+        let mut digests = match predict_recorded_values(self, configured) {
+            _ if lacks_block => [ValueDigest::NoBlock].into(),
+            Some(digests) => digests,
+            None => [ValueDigest::Unknown].into(),
+        };
         digests.retain(|it| *it != ValueDigest::Empty);
         digests.sort_unstable();
         digests.dedup();
-        digests
+        AppliedArgument { digests, text }
     }
 
     /// Whether the object was created with an argument that the provider has since retired, and the

@@ -85,7 +85,7 @@ impl ValueDigest {
 
     /// Whether the digest represents an actual value, as opposed to one that is empty, `false`,
     /// missing or unknown.
-    pub(super) fn is_set(self) -> bool {
+    pub(crate) fn is_set(self) -> bool {
         matches!(self, Self::Document | Self::Plain(_) | Self::Path(_))
     }
 

@@ -29,16 +29,12 @@ impl TryFrom<&str> for ProviderVersion {
     }
 }
 
-/// Whether changing an argument forces replacement in one provider version.
+/// Whether changing an argument forces replacement, such as in one provider version.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum VersionEffect {
     Replaces,
     May,
-    /// Only turning the switch on forces replacement.
-    WhenOn,
-    /// Only turning the switch off forces replacement.
-    WhenOff,
     Never,
 }
 
@@ -47,15 +43,6 @@ pub(super) enum VersionEffect {
 pub(super) struct VersionEffects(BTreeMap<ProviderVersion, VersionEffect>);
 
 impl VersionEffects {
-    /// Returns the value of a switch that forces replacement, if some version only replaces for one.
-    pub(super) fn replacing_value(&self) -> Option<bool> {
-        self.0.values().find_map(|effect| match effect {
-            VersionEffect::WhenOn => Some(true),
-            VersionEffect::WhenOff => Some(false),
-            _ => None,
-        })
-    }
-
     /// Infers the effect in `version` from the nearest sampled versions. If those on either side
     /// disagree, we don't know which release changed the behavior, so the result is `May`.
     pub(super) fn find(&self, version: ProviderVersion) -> VersionEffect {

@@ -64,6 +64,11 @@ pub fn schema_names(provider: &str) -> Vec<(String, Vec<String>)> {
         let imported = row.import.iter().flat_map(|rule| rule.attributes());
         let imported = imported.filter(|name| *name != "id");
         own.extend(imported.map(String::from));
+        let settings = row.holds_no_data_with.iter().chain(&row.promoted_with);
+        let contents = (settings.map(|it| it.argument))
+            .chain(row.holds_data_if_ignored.iter().copied())
+            .chain(row.value_rules.iter().map(|it| it.argument));
+        own.extend(contents.map(String::from));
         if (row.short_id.is_some() || row.carries_id || row.holds_data || row.is_key)
             && own.is_empty()
             && !row.has_generated_form

@@ -27,6 +27,14 @@ const OTHER_BLOCKS: [&str; 7] = [
 /// word is more likely to become `policy` or `layers` than `provider` or `lifecycle`.
 const MIN_TYPED_LENGTH: usize = 4;
 
+/// Whether a word is the keyword of a top-level block, or an unfinished or misspelled one.
+pub(super) fn resembles_keyword(word: &str) -> bool {
+    let word = word.to_ascii_lowercase();
+    DECLARATIONS.iter().chain(&OTHER_BLOCKS).any(|keyword| {
+        keyword.starts_with(&word) || strsim::damerau_levenshtein(&word, keyword) <= 2
+    })
+}
+
 /// Whether all of the file's blocks are known despite any syntax errors. That is the case if each
 /// error is inside the body of one of the [`DECLARATIONS`], and that body hasn't swallowed another
 /// top-level block.

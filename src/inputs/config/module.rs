@@ -18,6 +18,7 @@ use gantrycd_identity::{EndpointObject, Mode};
 use gantrycd_language::syntax::NestedBlock;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
+use super::broken_text::resembles_keyword;
 use super::facts::ModuleFacts;
 use super::refactoring::RefactoringTargets;
 use super::references::ReferenceTable;
@@ -36,9 +37,12 @@ pub struct Module {
     pub files: Vec<Arc<ConfigFile>>,
     /// Why the module may have more blocks than we could read, if it may.
     pub missing_files: Option<MissingFiles>,
-    /// Whether a block looks half-typed, because it has an unknown keyword or the wrong number of
+    /// Whether a block looks half-typed, because it has a misspelled keyword or the wrong number of
     /// labels, or is a `moved` block without two valid addresses.
     pub has_invalid_blocks: bool,
+    /// The blocks that presumably belong to a newer version of the language, because their keywords
+    /// don't resemble any that we know.
+    pub unknown_blocks: Vec<BlockRef>,
     /// The `resource` and `data` blocks, sorted by mode, type and name.
     resources: Box<[MergedBlock]>,
     /// The index of the first `data` block in `resources`.
@@ -150,6 +154,7 @@ impl Module {
                 .then_some(MissingFiles::Unreadable)
                 .or(missing_files),
             has_invalid_blocks: false,
+            unknown_blocks: Vec::new(),
             resources: Box::default(),
             first_data_source: 0,
             has_endpoint_object: false,
@@ -222,6 +227,9 @@ impl Module {
             ("output", [_]) => &mut unsorted.outputs,
             // These aren't errors. In JSON, a `//` key is a comment.
             ("action" | "ephemeral" | "language" | "//", _) => return,
+            (keyword, _) if !resembles_keyword(keyword) => {
+                return self.unknown_blocks.push(block_ref);
+            }
             _ => {
                 self.has_invalid_blocks = true;
                 return;

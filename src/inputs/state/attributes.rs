@@ -123,7 +123,9 @@ impl StateAttributes {
     ) -> RowAttributes {
         let compared = ComparedArgument::list(address.mode, &address.resource_type);
         let values = self.values.as_ref();
+        let known = ResourceType::find(&address.resource_type);
         let mut attributes = RowAttributes {
+            holds_no_data: values.is_some_and(|all| known.holds_no_data(|it| it.is_recorded(all))),
             arguments: values.and_then(|values| RecordedArguments::select(compared, values)),
             ..self.candidates.select(address, identity, interner)
         };

@@ -87,6 +87,7 @@ struct BinaryRow<'a> {
     tags_all: Option<BinaryTags<'a>>,
     is_complete: bool,
     survives_destroy: bool,
+    holds_no_data: bool,
     has_sensitive_name: bool,
     #[serde(borrow)]
     mentions: SmallVec<BinaryMention<'a>, 4>,
@@ -186,6 +187,7 @@ fn encode_row<'a>(
         tags_all: attributes.tags_all.as_deref().map(encode_tags),
         is_complete: attributes.is_complete,
         survives_destroy: attributes.survives_destroy,
+        holds_no_data: attributes.holds_no_data,
         has_sensitive_name: attributes.has_sensitive_name,
         mentions: (attributes.mentions.iter())
             .map(|it| (it.id, &*it.attribute, it.kind, it.target_types))
@@ -337,6 +339,7 @@ fn decode_row(
         tags_all,
         is_complete: row.is_complete,
         survives_destroy: row.survives_destroy,
+        holds_no_data: row.holds_no_data,
         has_sensitive_name: row.has_sensitive_name,
 
         further_ids: row.further_ids,

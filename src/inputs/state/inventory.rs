@@ -122,6 +122,7 @@ json_object! {
         /// subset.
         is_complete: Field<bool> = "complete",
         survives_destroy: Field<bool> = "survives_destroy",
+        holds_no_data: Field<bool> = "holds_no_data",
         has_sensitive_name: Field<bool> = "sensitive_name",
         mentions: Field<Vec<Field<InventoryMention>>> = "mentions",
         mentioned_names: Field<Vec<Field<InventoryMention>>> = "mentioned_names",
@@ -317,6 +318,7 @@ impl InventoryRow {
         if has_attributes {
             attributes.is_complete = self.is_complete.or_default()?;
             attributes.survives_destroy = self.survives_destroy.or_default()?;
+            attributes.holds_no_data = self.holds_no_data.or_default()?;
             attributes.has_sensitive_name = self.has_sensitive_name.or_default()?;
         }
         // Use the stored import values, because `select` treats any attribute that the writer

@@ -45,6 +45,8 @@ struct JsonRow<'a> {
     attributes: BTreeMap<&'a str, Value>,
     complete: bool,
     survives_destroy: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    holds_no_data: bool,
     tainted: bool,
     skip_destroy: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -97,6 +99,7 @@ impl<'a> JsonRow<'a> {
             attributes: list_attributes(row),
             complete: attributes.is_complete,
             survives_destroy: attributes.survives_destroy,
+            holds_no_data: attributes.holds_no_data,
             tainted: row.is_tainted,
             skip_destroy: row.skip_destroy,
             identity: terraform_identity.map(|identity| identity.iter().collect()),

@@ -41,6 +41,8 @@ pub enum UnitGap {
     /// A file has a syntax error, is encrypted or can't be opened.
     #[error("a Terragrunt file is unreadable or has a syntax error")]
     UnreadableFile,
+    #[error("a Terragrunt file has an unsupported block or argument")]
+    UnknownSyntax,
     #[error("an included file is unknown or missing")]
     UnknownInclude,
     #[error("the result of a `generate` block is unknown")]

@@ -141,6 +141,7 @@ impl Sections {
             }),
             inputs,
             inputs_without_defaults: None,
+            has_unknown_syntax: self.has_unknown_syntax || parent.has_unknown_syntax,
             dependent_inputs: parent.dependent_inputs,
             open_inputs: parent.open_inputs,
             dependent_pieces: parent.dependent_pieces,

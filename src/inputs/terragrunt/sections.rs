@@ -15,6 +15,7 @@ use super::exclusion::UnitExclusion;
 use super::file::label;
 use super::gap::UnitGap;
 use super::hooks::Hook;
+use super::known_syntax::has_unknown_syntax;
 use super::output_references::OutputReference;
 use super::scope::FileScope;
 
@@ -65,6 +66,8 @@ pub struct Sections {
     pub(super) hooks: Vec<Hook>,
     /// Whether `exclude_from_copy` may omit files from the root module.
     pub(super) may_omit_files: bool,
+    /// Whether there is a block or argument that we don't know, which may override any input.
+    pub(super) has_unknown_syntax: bool,
     /// A reason why the root module isn't fully known. It only takes effect if these sections are
     /// merged into a unit.
     pub(super) gap: Option<UnitGap>,
@@ -86,6 +89,7 @@ impl Sections {
             download_directory: scope.attribute(body, "download_dir"),
             remote_state: located(body, "remote_state"),
             exclusion: UnitExclusion::read(scope, body),
+            has_unknown_syntax: has_unknown_syntax(body),
             ..Self::default()
         };
         if scope.file.has_broken_inputs
@@ -158,6 +162,15 @@ impl Sections {
             remote_state: Some(unknown),
             ..Self::default()
         }
+    }
+
+    /// Makes all inputs unknown.
+    pub(super) fn forget_inputs(&mut self) {
+        self.inputs = Some(Value::unknown());
+        self.inputs_without_defaults = None;
+        self.dependent_inputs.clear();
+        self.dependent_pieces.clear();
+        self.open_inputs = vec![None];
     }
 
     fn add_generate_attribute(&mut self, generate: &Located) {

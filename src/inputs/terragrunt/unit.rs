@@ -226,6 +226,10 @@ impl Unit {
     }
 
     fn from_sections(context: &UnitContext, mut sections: Sections, fallback: Location) -> Self {
+        if sections.has_unknown_syntax {
+            sections.forget_inputs();
+            context.add_gap(UnitGap::UnknownSyntax);
+        }
         let dependent_inputs = take_effective_inputs(&mut sections);
         let dependent_pieces = take_dependent_pieces(&mut sections);
         if let Some(gap) = sections.gap {

@@ -136,7 +136,7 @@ impl GapRow {
             NestedInclude | RepeatedGenerateLabel | ExistingFile | MergedTypes => {
                 Fixed(CORRECT_UNIT)
             }
-            UnreadTemplate | ChangedState | Limit(_) => Fixed(CHECK_PLAN),
+            UnknownSyntax | UnreadTemplate | ChangedState | Limit(_) => Fixed(CHECK_PLAN),
         };
         Self {
             code: "unknown-unit-files",

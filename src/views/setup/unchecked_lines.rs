@@ -264,6 +264,11 @@ fn classify(edit: &UncheckedEdit, address: Option<&Address>) -> Kind {
             "confirm that this stack, and each one that reads its state, can still plan after the \
              apply",
         ),
+        EditObstacle::UnknownBlock => other("no rule for this block", CHECK_PLAN),
+        EditObstacle::UnknownContents => other(
+            "objects of this type can hold data",
+            "confirm that the objects hold nothing that you still need",
+        ),
         EditObstacle::LeftBehind => other(
             "its objects may be left behind",
             "confirm that the deleted stack's objects were destroyed or moved, or are meant to \

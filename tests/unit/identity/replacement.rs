@@ -8,8 +8,8 @@
 
 use gantrycd_identity::replacement::ArgumentChange::{MayReplace, Replaces, Same, Unknown};
 use gantrycd_identity::replacement::{
-    ArgumentChange, ArgumentList, ComparedArgument, ConfiguredArgument, RecordedArguments,
-    ValueDigest,
+    AppliedArgument, ArgumentChange, ArgumentList, ComparedArgument, ConfiguredArgument,
+    RecordedArguments, ValueDigest,
 };
 use gantrycd_identity::{CLOUDS, Mode};
 use gantrycd_inputs::state::read;
@@ -27,6 +27,7 @@ fn digests_in_state(instance: Json, path: &str) -> Vec<ValueDigest> {
         .find(|(it, _)| it.path == path)
         .unwrap()
         .1
+        .digests
         .to_vec()
 }
 
@@ -105,10 +106,14 @@ fn compare(facts: &str, in_state: &str, configured: &str) -> ArgumentChange {
             blocks: configured.split('|').count(),
             digests: digests(configured).into(),
             is_omitted: configured.contains("null"),
-            has_more: false,
+            ..ConfiguredArgument::default()
         },
     };
-    argument(facts).compare(&digests(in_state), &configured)
+    let applied = AppliedArgument {
+        digests: digests(in_state).into(),
+        text: None,
+    };
+    argument(facts).compare(&applied, &configured)
 }
 
 /// Checks that [`compare`] returns the last element of each case.

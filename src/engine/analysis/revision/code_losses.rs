@@ -18,9 +18,11 @@ use arcstr::ArcStr;
 use gantrycd_base::versions::Versions;
 use gantrycd_claims::RowRef;
 use gantrycd_identity::{Address, Mode, ResourceType};
-use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_plan::causes::{Defaults, Loss, LossCause, LossDoubt, MissingMove, list_losses};
-use gantrycd_plan::{Action, LazyStack, PlanReason, ResolvedRow, StackContext};
+use gantrycd_plan::{
+    Action, LazyStack, PlanReason, ResolvedRow, Stack, StackContext, declares_content,
+};
 use rayon::prelude::*;
 
 use super::changed_files::ChangedFiles;
@@ -80,11 +82,11 @@ pub fn has_current_state(snapshot: &Snapshot, stack: &LazyStack) -> bool {
 }
 
 /// Whether any of a stack's modules declares a resource whose object has contents.
-fn declares_content(stack: &LazyStack) -> bool {
+fn has_content(stack: &LazyStack) -> bool {
     let modules = stack.tree.iter().flat_map(|it| it.distinct_modules());
-    let blocks = modules.flat_map(|it| it.resources());
-    let mut headers = blocks.filter_map(|it| it.base().resource());
-    headers.any(|(mode, name, _)| mode == Mode::Managed && ResourceType::find(name).has_content())
+    modules.flat_map(|it| it.resources()).any(|block| {
+        matches!(block.base().resource(), Some((Mode::Managed, name, _)) if declares_content(block, name))
+    })
 }
 
 /// Whether a stack gets another directory and state address, and keeps too little of its
@@ -107,15 +109,14 @@ fn find_in_stack(
     files: &ChangedFiles,
 ) -> (Vec<Loss>, Vec<Loss>) {
     let Versions { old, new } = stacks;
-    if new.plan.is_some()
-        || new.is_never_applied() && !has_stale_state(snapshot, new.id)
+    if new.is_never_applied() && !has_stale_state(snapshot, new.id)
         || !old.completeness.predicts_identities()
-        || !declares_content(old)
+        || !has_content(old)
         || starts_afresh(snapshot, stacks)
     {
         return Default::default();
     }
-    let has_state = has_current_state(snapshot, new);
+    let has_state = new.plan.is_some() || has_current_state(snapshot, new);
     let contexts = stacks.map(LazyStack::evaluation_context);
     let contexts = Versions::<&StackContext> {
         old: &contexts.old,
@@ -132,20 +133,29 @@ fn find_in_stack(
         list(Defaults::Trusted)
     };
     let mut planned = Vec::new();
-    if !losses.is_empty() && new.state.is_some() {
-        let rows = stacks
-            .map(|it| index_by_block(it.force().rows.unpack_all().iter().take(it.record_count())));
+    if !losses.is_empty() && (new.state.is_some() || new.plan.is_some()) {
+        let plans = stacks.map(LazyStack::force);
+        let rows = plans.map(|it| index_by_block(it));
         let is_removed = |rows, loss: &Loss| {
-            list_rows(rows, &loss.address).any(|it| it.change.action.removes_object())
+            list_rows(rows, &loss.address).any(|(_, it)| it.change.action.removes_object())
         };
-        planned.extend(losses.extract_if(.., |loss| is_removed(&rows.new, loss)));
+        // Only the base revision shows that a deleted block left its value to be set by hand.
+        let is_hidden = |loss: &Loss| {
+            !ResourceType::find(&loss.address.resource_type).has_content()
+                && !list_rows(&rows.new, &loss.address).any(|(id, _)| plans.new.loses_data(id))
+        };
+        planned.extend(losses.extract_if(.., |it| is_removed(&rows.new, it) && !is_hidden(it)));
         losses.retain_mut(|loss| {
             if !has_state {
                 return true;
             }
             loss.doubts.retain(|it| *it != LossDoubt::UnknownInstances);
+            let mut own = list_rows(&rows.new, &loss.address);
             // If the base revision would replace the object, the edit has already been applied.
-            list_rows(&rows.new, &loss.address).any(is_undecided) && !is_removed(&rows.old, loss)
+            is_removed(&rows.new, loss)
+                || new.plan.is_none()
+                    && own.any(|(_, it)| is_undecided(it))
+                    && !is_removed(&rows.old, loss)
         });
     }
     new.drop_inactive_bodies();
@@ -173,14 +183,16 @@ fn to_block(address: &Address) -> Block {
     )
 }
 
-type RowsByBlock<'a> = BTreeMap<Block, Vec<&'a ResolvedRow>>;
+type RowsByBlock<'a> = BTreeMap<Block, Vec<(RowId, &'a ResolvedRow)>>;
 
 /// Indexes the resource instances in a state by their block before and after any move.
-fn index_by_block<'a>(rows: impl Iterator<Item = &'a ResolvedRow>) -> RowsByBlock<'a> {
+fn index_by_block(stack: &Stack) -> RowsByBlock<'_> {
     let mut index = RowsByBlock::new();
-    for row in rows.filter(|it| it.address.mode == Mode::Managed) {
+    let rows = stack.rows.unpack_all().iter_enumerated();
+    let rows = rows.take(stack.record_count());
+    for (id, row) in rows.filter(|(_, it)| it.address.mode == Mode::Managed) {
         for block in BTreeSet::from([&row.address, row.planned_address()].map(to_block)) {
-            index.entry(block).or_default().push(row);
+            index.entry(block).or_default().push((id, row));
         }
     }
     index
@@ -190,7 +202,7 @@ fn index_by_block<'a>(rows: impl Iterator<Item = &'a ResolvedRow>) -> RowsByBloc
 fn list_rows<'a>(
     index: &'a RowsByBlock,
     address: &'a Address,
-) -> impl Iterator<Item = &'a ResolvedRow> + Clone {
+) -> impl Iterator<Item = (RowId, &'a ResolvedRow)> + Clone {
     let list_keys = |it: &'a Address| {
         let calls = it.module.steps().iter().rev().map(|(_, key)| key);
         [&it.key].into_iter().chain(calls)
@@ -199,7 +211,7 @@ fn list_rows<'a>(
         zip(list_keys(address), list_keys(other)).all(|(own, other)| own.is_none() || own == other)
     };
     let rows = index.get(&to_block(address)).into_iter().flatten().copied();
-    rows.filter(move |it| has_keys(&it.address) || has_keys(it.planned_address()))
+    rows.filter(move |(_, it)| has_keys(&it.address) || has_keys(it.planned_address()))
 }
 
 /// Whether comparing a resource instance with the state leaves open that its object is lost.

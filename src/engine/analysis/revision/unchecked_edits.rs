@@ -15,6 +15,7 @@
 mod other_stacks;
 mod outside_blocks;
 mod resources;
+mod unknown_blocks;
 
 use std::collections::BTreeSet;
 
@@ -109,6 +110,10 @@ pub enum EditObstacle {
     ProviderTarget,
     /// No check knows what the edited setting in the `terraform` block does.
     UnknownSetting,
+    /// The edited block has a keyword that we don't know.
+    UnknownBlock,
+    /// Only some objects of the deleted or replaced type hold data.
+    UnknownContents,
     /// No check can tell what becomes of a deleted stack's objects.
     LeftBehind,
     /// No stack in the workspace calls the edited module.

@@ -184,6 +184,22 @@ fn hold_data<'a>(losses: impl Iterator<Item = &'a (&'a Finding, &'a Impact)>) ->
     addresses.all(|it| ResourceType::find(&it.resource_type).holds_data)
 }
 
+/// Ends a title by saying what the `count` objects lose. Only data and keys are called data.
+fn describe_outcome<'a>(
+    losses: impl Iterator<Item = &'a (&'a Finding, &'a Impact)> + Clone,
+    count: usize,
+) -> String {
+    let addresses = (losses.clone()).filter_map(|(it, _)| Address::parse(it.address.as_ref()?));
+    let lesser = addresses.map(|it| ResourceType::find(&it.resource_type).lesser_loss());
+    match (&Vec::from_iter(BTreeSet::from_iter(lesser))[..], count) {
+        ([Some(content)], 1) => format!("losing {content}"),
+        ([Some(content)], _) => format!("and each loses {content}"),
+        (_, 1) => "and data is lost".to_owned(),
+        _ if hold_data(losses) => "and their contents are lost".to_owned(),
+        _ => "which can't be undone".to_owned(),
+    }
+}
+
 impl<'a> ProblemSummary<'a> {
     fn new(anchors: &'a [Anchor<'a>], parts: Vec<(&'a Finding, &'a Impact)>) -> Self {
         // If other stacks are affected, the title only covers the objects they need, and leaves out
@@ -307,13 +323,10 @@ impl<'a> ProblemSummary<'a> {
             .worst()
             .filter(|_| !self.parts[0].0.is_data_loss())
         {
-            None if objects.len() == 1 => {
-                return format!("{actor} {verb} {things}, and data is lost");
+            None => {
+                let outcome = describe_outcome(losses, objects.len());
+                return format!("{actor} {verb} {things}, {outcome}");
             }
-            None if hold_data(losses) => {
-                return format!("{actor} {verb} {things}, and their contents are lost");
-            }
-            None => return format!("{actor} {verb} {things}, which can't be undone"),
             Some(Effect::ComesFirst) => {
                 if let Some((held, _)) = self.parts.iter().find(|(it, _)| it.is_held_back()) {
                     return held.text.title.clone();

@@ -28,6 +28,7 @@ use gantrycd_identity::{
 use gantrycd_inputs::project::AppliedConfiguration;
 use index_vec::IndexVec;
 
+use crate::evaluation::contents::{holds_no_data, list_keeping_arguments};
 use crate::evaluation::{
     BlockInstance, Evaluation, Evaluations, Guesses, Instance, PlannedObject, StackConfigReader,
     find_tag_mention, takes_tags,
@@ -212,8 +213,12 @@ fn assume_row(
     });
     let configured = reader.resource_config(id, address, None);
     let source = configured.provider.source.as_deref()?;
+    let evaluation = evaluations.with_defaults;
+    let resource = evaluation.resource_at(address)?;
+    let mut keeping = list_keeping_arguments(evaluation, &resource, &address.resource_type);
     let attributes = RowAttributes {
-        survives_destroy: survives_destroy(evaluations, address)?,
+        survives_destroy: keeping.try_fold(false, |any, (_, keeps)| Some(any || keeps?))?,
+        holds_no_data: holds_no_data(evaluation, &resource, &address.resource_type),
         ..with_id.unwrap_or_default()
     };
     let mut assumed = StateRow {
@@ -237,19 +242,6 @@ fn assume_row(
         row: assumed,
         has_unknown_tags,
     })
-}
-
-/// Whether an argument tells the provider to keep the object when the resource is destroyed, or
-/// `None` if that is unknown.
-fn survives_destroy(evaluations: &Evaluations, address: &Address) -> Option<bool> {
-    let resource = evaluations.with_defaults.resource_at(address)?;
-    let arguments = ProviderRules::for_type(&address.resource_type).keeping_arguments;
-    arguments
-        .iter()
-        .try_fold(false, |survives, (name, keeping)| {
-            let value = evaluations.with_defaults.argument(&resource, name);
-            Some(survives || !value.is_null() && *value.to_visible_text()? == **keeping)
-        })
 }
 
 /// Adds the arguments that are needed to detect overlaps, in which different resources conflict

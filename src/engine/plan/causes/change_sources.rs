@@ -351,7 +351,7 @@ impl<'a> ChangeSearch<'a> {
                 .configured
                 .digests
                 .iter()
-                .any(|digest| recorded.iter().any(|it| it.matches(*digest)))
+                .any(|digest| recorded.digests.iter().any(|it| it.matches(*digest)))
         };
         let is_confirmed = has_literal && !self.has_symbol_with(has_old_value);
         if is_confirmed {

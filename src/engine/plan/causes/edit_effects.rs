@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 
 use gantrycd_base::versions::Versions;
 use gantrycd_identity::overlap::{OverlapRole, OverlapType};
-use gantrycd_identity::replacement::ArgumentTrait;
+use gantrycd_identity::replacement::{ArgumentChange, ArgumentTrait, ComparedArgument};
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{Address, ResourceType};
 
@@ -126,6 +126,7 @@ pub(super) fn list_replacing_arguments(
     let compared = stack
         .list_compared_arguments(&edit.address)
         .filter(|it| !it.has(ArgumentTrait::Updates) && is_edited(split_path(it.path).0))
+        .filter(|argument| !is_updated_in_place(argument, versions))
         .filter(|argument| {
             let Versions { old, new } = versions
                 .map(|(version, block)| version.digester.digest_argument(block, argument.path));
@@ -153,4 +154,20 @@ pub(super) fn list_replacing_arguments(
         .chain(compared)
         .collect();
     names.into_iter().map(Box::from).collect()
+}
+
+/// Whether the argument's value rule shows that the edit is harmless, as growing a disk is.
+fn is_updated_in_place(
+    argument: &ComparedArgument,
+    versions: Versions<(&StackVersion, &BlockInstance)>,
+) -> bool {
+    // While the argument was ignored, the object's value may have drifted from the code's.
+    if !argument.has_value_rule() || versions.old.1.block.may_ignore_part_of(argument.path) {
+        return false;
+    }
+    let Versions { old, new } = versions.map(|(version, block)| {
+        let evaluation = &version.digester.evaluation;
+        evaluation.read_argument(block, argument).configured
+    });
+    argument.apply_value_rule(&argument.predict_applied(old), &new) == Some(ArgumentChange::Same)
 }

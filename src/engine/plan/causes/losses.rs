@@ -103,8 +103,7 @@ pub fn list_losses(
         defaults,
         added: OnceCell::new(),
     };
-    let has_content = |name: &str| ResourceType::find(name).has_content();
-    let stores = list_resources(&comparison.before.evaluation, has_content);
+    let stores = list_resources(&comparison.before.evaluation, may_have_content);
     let targets = comparison.find_targets(&stores);
     let losses = (stores.iter().zip(targets))
         .filter_map(|((address, declared), target)| comparison.judge(address, *declared, target?));
@@ -117,6 +116,11 @@ pub fn may_be_kept(stack: &StackContext, address: &Address) -> bool {
     let removed = find_removed_block(stack, address);
     removed.is_some_and(|it| removed_block_destroys(stack, &it) != Some(true))
         || (stack.tree.as_ref()).is_some_and(|tree| Moves::new(tree, stack).may_move(address))
+}
+
+fn may_have_content(resource_type: &str) -> bool {
+    let known = ResourceType::find(resource_type);
+    known.has_content() || !known.holds_data_if_ignored.is_empty()
 }
 
 struct Comparison<'a> {

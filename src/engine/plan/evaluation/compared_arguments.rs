@@ -9,6 +9,7 @@
 //! The cached state doesn't contain the old CIDR block, only its *digest*: the kind of value plus a
 //! short hash. The configured value is therefore digested too, and a mismatch reveals the edit.
 
+use arcstr::ArcStr;
 use gantrycd_identity::replacement::{
     ArgumentChange, ArgumentTrait, ComparedArgument, ConfiguredArgument, ValueDigest,
 };
@@ -50,7 +51,7 @@ impl Evaluation<'_> {
     ) -> ArgumentReading {
         let mut reader = ArgumentReader {
             evaluation: self,
-            is_switch: argument.has(ArgumentTrait::Switch),
+            argument,
             reading: ArgumentReading::default(),
         };
         reader.add_blocks(outer, split_path(argument.path).1);
@@ -89,7 +90,7 @@ impl Evaluation<'_> {
                     path: argument.path,
                     change,
                     is_confirmed: change == ArgumentChange::Same
-                        && written.any(|digest| recorded.iter().any(|it| it.matches(*digest))),
+                        && written.any(|new| recorded.digests.iter().any(|it| it.matches(*new))),
                 }
             })
     }
@@ -107,7 +108,7 @@ pub(crate) struct ComparedValue {
 
 struct ArgumentReader<'a> {
     evaluation: &'a Evaluation<'a>,
-    is_switch: bool,
+    argument: &'a ComparedArgument,
     reading: ArgumentReading,
 }
 
@@ -135,7 +136,9 @@ impl ArgumentReader<'_> {
     fn add_value(&mut self, value: &Value) {
         let digest = match &value.data {
             ValueData::Text(_) if value.is_opaque() => return self.add_reference(value),
-            ValueData::Text(_) if self.is_switch => value.as_bool().map(ValueDigest::from_bool),
+            ValueData::Text(_) if self.argument.has(ArgumentTrait::Switch) => {
+                value.as_bool().map(ValueDigest::from_bool)
+            }
             ValueData::Text(text) => Some(ValueDigest::from_text(text)),
             ValueData::Bool(value) => Some(ValueDigest::from_bool(*value)),
             ValueData::Number(number) => Some(ValueDigest::from_text(&number.to_string())),
@@ -146,6 +149,9 @@ impl ArgumentReader<'_> {
                 return value.children().for_each(|child| self.add_value(child));
             }
         };
+        if self.argument.has_value_rule() {
+            self.reading.configured.text = value.to_visible_text().map(|it| ArcStr::from(&*it));
+        }
         match digest {
             Some(digest) => self.reading.configured.digests.push(digest),
             None => self.add_unknown(value),

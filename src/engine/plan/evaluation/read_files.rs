@@ -21,7 +21,7 @@ use regex::Regex;
 
 use crate::model::StackContext;
 
-use super::{BlockInstances, Evaluation, Repetition};
+use super::{BlockInstances, Evaluation, InstanceId, Repetition};
 
 /// A prefilter for source text that may call a file function. False positives just cost time. It
 /// also accepts `/` and `#`, because a comment may separate the function name from its parenthesis.
@@ -65,42 +65,53 @@ impl Evaluation<'_> {
         if calls.is_empty() {
             return Vec::new();
         }
-        let module = &self.tree.nodes()[node].module;
-        let repeated = match block.keyword {
-            "module" => block.label().and_then(|name| module.calls.get(name)),
-            _ => module.declared_resource(file, block),
-        };
-        // Having no instances may be the result of deleting a file, so evaluate a generic instance
-        // in that case.
-        let instances = match self.module_instances(node).filter(|it| !it.is_empty()) {
-            Some(instances) => instances
-                .into_iter()
-                .map(|(instance, _)| instance)
-                .collect(),
-            None => vec![self.any_instance(node)],
-        };
         let mut patterns = Vec::new();
-        for instance in instances {
-            let repetitions = match repeated.map(|it| self.block_instances(instance, it)) {
-                Some(BlockInstances::Known(known)) if !known.all.is_empty() => known.all.clone(),
-                _ => vec![Repetition::Unknown],
-            };
-            for repetition in &repetitions {
-                let glob = |path| self.pattern_in(instance, repetition, file, path).to_glob();
-                patterns.extend(calls.iter().map(|call| {
-                    // `fileset` takes a directory and a glob.
-                    let count = if call.name.text.ends_with("fileset") {
-                        2
-                    } else {
-                        1
-                    };
-                    let parts = call.arguments.iter().take(count);
-                    parts.map(glob).collect::<Vec<_>>().join("/")
-                }));
-            }
+        for (instance, repetition) in list_block_instances(self, node, file, block) {
+            let glob = |path| self.pattern_in(instance, &repetition, file, path).to_glob();
+            patterns.extend(calls.iter().map(|call| {
+                // `fileset` takes a directory and a glob.
+                let count = if call.name.text.ends_with("fileset") {
+                    2
+                } else {
+                    1
+                };
+                let parts = call.arguments.iter().take(count);
+                parts.map(glob).collect::<Vec<_>>().join("/")
+            }));
         }
         patterns
     }
+}
+
+/// Lists the instances of any top-level block, across all instances of its module. A generic
+/// instance stands in if they are unknown. It also does if there are none, which may be the result
+/// of deleting a file.
+pub(super) fn list_block_instances(
+    evaluation: &Evaluation,
+    node: NodeId,
+    file: &Arc<ConfigFile>,
+    block: &BlockHeader,
+) -> Vec<(InstanceId, Repetition)> {
+    let module = &evaluation.tree.nodes()[node].module;
+    let repeated = match block.keyword {
+        "module" => block.label().and_then(|name| module.calls.get(name)),
+        _ => module.declared_resource(file, block),
+    };
+    let modules = match evaluation
+        .module_instances(node)
+        .filter(|it| !it.is_empty())
+    {
+        Some(known) => known.into_iter().map(|(instance, _)| instance).collect(),
+        None => vec![evaluation.any_instance(node)],
+    };
+    let instances = modules.into_iter().flat_map(|instance| {
+        let repetitions = match repeated.map(|it| evaluation.block_instances(instance, it)) {
+            Some(BlockInstances::Known(known)) if !known.all.is_empty() => known.all.clone(),
+            _ => vec![Repetition::Unknown],
+        };
+        repetitions.into_iter().map(move |it| (instance, it))
+    });
+    instances.collect()
 }
 
 /// Collects the calls to file-reading functions in a block body.

@@ -11,7 +11,7 @@ use std::sync::{Arc, OnceLock};
 use arcstr::ArcStr;
 use gantrycd_base::cache::DigestBuilder;
 use gantrycd_identity::replacement::{
-    ComparedArgument, ProviderVersion, ReplacementTable, ValueDigest,
+    AppliedArgument, ComparedArgument, ProviderVersion, ReplacementTable,
 };
 use gantrycd_identity::{Address, Mode, PlacementPart, ProviderRules, StateRow};
 use gantrycd_inputs::config::BlockRef;
@@ -21,7 +21,6 @@ use gantrycd_inputs::project::{
 use gantrycd_inputs::state::{RecordedRow, RecordedRows};
 use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
-use smallvec::SmallVec;
 
 use super::query_cache::QueryCache;
 
@@ -140,12 +139,12 @@ impl StackContext {
             .filter_map(|it| it.in_version(|| self.provider_version(&address.resource_type)))
     }
 
-    /// Lists the arguments that can force replacement of a resource instance, each with the digests
-    /// of its values in the state.
+    /// Lists the arguments that can force replacement of a resource instance, each with what the
+    /// state says about it.
     pub(crate) fn list_recorded_arguments(
         &self,
         row: &StateRow,
-    ) -> impl Iterator<Item = (&'static ComparedArgument, SmallVec<ValueDigest, 4>)> {
+    ) -> impl Iterator<Item = (&'static ComparedArgument, AppliedArgument)> {
         row.compared_arguments().filter_map(|(argument, recorded)| {
             let version = || self.provider_version(&row.address.resource_type);
             Some((argument.in_version(version)?, recorded))

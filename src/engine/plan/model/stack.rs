@@ -23,6 +23,8 @@ use gantrycd_inputs::state::RecordedRow;
 use gantrycd_language::eval::Location;
 use index_vec::IndexVec;
 
+use crate::evaluation::contents::ignores_value;
+
 use super::change::Action;
 use super::configs::{ProviderConfig, ResourceConfig};
 use super::context::StackContext;
@@ -173,16 +175,24 @@ impl Stack {
     /// replaced by the next apply. Deposed objects are skipped, because an earlier apply already
     /// replaced them.
     pub fn rows_that_lose_data(&self) -> impl Iterator<Item = RowId> {
-        self.rows.indices().filter(|row| {
-            matches!(
-                self.rows.change(*row).action,
-                Action::Destroy | Action::Replace
-            ) && self.record(*row).is_some_and(|RecordedRow { row, .. }| {
-                row.deposed.is_none()
-                    && row.address.mode == Mode::Managed
-                    && ResourceType::find(&row.address.resource_type).has_content()
-                    && !is_only_archived(row)
-            })
+        self.rows.indices().filter(|row| self.loses_data(*row))
+    }
+
+    /// Whether a resource instance is among [`Self::rows_that_lose_data`].
+    pub fn loses_data(&self, id: RowId) -> bool {
+        matches!(
+            self.rows.change(id).action,
+            Action::Destroy | Action::Replace
+        ) && self.record(id).is_some_and(|RecordedRow { row, .. }| {
+            let resource_type = &row.address.resource_type;
+            let block = self.rows.resource_id(id).map(|it| self.resource(it));
+            let has_content = ResourceType::find(resource_type).has_content()
+                || block.is_some_and(|it| ignores_value(it, resource_type));
+            row.deposed.is_none()
+                && row.address.mode == Mode::Managed
+                && has_content
+                && !row.attributes.holds_no_data
+                && !is_only_archived(row)
         })
     }
 

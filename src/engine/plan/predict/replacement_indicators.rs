@@ -17,7 +17,7 @@ use std::rc::Rc;
 
 use gantrycd_identity::mention::ID_ATTRIBUTES;
 use gantrycd_identity::replacement::{
-    ArgumentChange, ArgumentTrait, ComparedArgument, ReplacementTable, ValueDigest,
+    AppliedArgument, ArgumentChange, ArgumentTrait, ComparedArgument, ReplacementTable,
 };
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{Address, InstanceKey, Mode, ResourceType, StateRow};
@@ -86,7 +86,7 @@ pub(super) struct IndicatorFinder<'a> {
 struct RowArgument<'a> {
     at: RowId,
     argument: &'static ComparedArgument,
-    recorded: &'a [ValueDigest],
+    recorded: &'a AppliedArgument,
 }
 
 impl<'a> IndicatorFinder<'a> {
@@ -185,7 +185,8 @@ impl<'a> IndicatorFinder<'a> {
                     ArgumentChange::Same | ArgumentChange::Unknown => unknown(),
                     ArgumentChange::Replaces
                         if self.replacement_table_applies(compared.at)
-                            && (argument.is_set_in_both(recorded, &certain.configured)
+                            && (argument
+                                .is_set_in_both(&recorded.digests, &certain.configured)
                                 || !self.drops_retired_argument(compared.at)) =>
                     {
                         IndicatorKind::Changes(effect)
@@ -209,7 +210,7 @@ impl<'a> IndicatorFinder<'a> {
             }
         }
         for reference in reading.references {
-            let is_proof = reference.is_whole && argument.is_replaced_by_unknown(recorded);
+            let is_proof = reference.is_whole && argument.is_replaced_by_unknown(&recorded.digests);
             add(match self.references.find_row(&reference.resource) {
                 Some(row) if is_proof => IndicatorKind::Follows(row, CascadeStep::Id(effect)),
                 Some(row) => IndicatorKind::Follows(row, CascadeStep::Part),
@@ -245,7 +246,7 @@ impl<'a> IndicatorFinder<'a> {
         let mut arguments = record.flat_map(|it| it.row.compared_arguments());
         arguments.any(|(argument, recorded)| {
             argument.is_retired_from(
-                &recorded,
+                &recorded.digests,
                 &self.read_without_defaults(at, argument).configured,
             )
         })

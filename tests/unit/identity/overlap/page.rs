@@ -20,6 +20,7 @@ use gantrycd_identity::{ImportEffect, ImportEffects, ImportRefusal, ProviderRule
 use gantrycd_support::paths;
 use indoc::indoc;
 
+use crate::identity::stores_page::describe_stores;
 use crate::identity::tables::{types_with_generated_form, types_with_import_effects};
 
 const INTRODUCTION: &str = "\
@@ -55,7 +56,7 @@ and the rest were written by a language model from its knowledge of the provider
 
 #[test]
 fn generated_reference_page_of_resource_types_is_up_to_date() {
-    let mut page = INTRODUCTION.to_owned();
+    let mut page = INTRODUCTION.to_owned() + &describe_stores();
     for provider in ProviderRules::built_in() {
         _ = write!(page, "\n## {}\n\n", provider.name);
         page += "| type | new ID | slot | list | parent | survives | import ID |\n\

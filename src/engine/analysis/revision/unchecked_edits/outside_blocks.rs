@@ -10,6 +10,7 @@ use gantrycd_inputs::project::{LikelyRole, is_module_file};
 use gantrycd_plan::causes::list_store_variables;
 use gantrycd_plan::{GapReason, LazyStack};
 
+use super::unknown_blocks::list_unknown_blocks;
 use super::{EditEffect, EditObstacle, UncheckedEdit};
 use crate::harm::abandoned_states::StateContent;
 use crate::revision::changed_files::ChangedFiles;
@@ -29,8 +30,14 @@ pub(crate) fn list_outside_blocks(snapshot: &Snapshot, files: &ChangedFiles) -> 
         arguments: Vec::new(),
         obstacle: EditObstacle::UnknownStateAddress,
     });
+    let unplanned = snapshot.stacks.iter_lazy().filter(|it| it.plan.is_none());
+    let unknown = unplanned.flat_map(|stack| {
+        let old = revision.edited.get(&stack.id).map(|it| &**it);
+        list_unknown_blocks(old, stack, &files.paths)
+    });
     deleted
         .chain(backends)
+        .chain(unknown)
         .chain(list_unused_files(snapshot, revision, files))
         .chain(list_unassigned_variables(snapshot, files))
         .collect()

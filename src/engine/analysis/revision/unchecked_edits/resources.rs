@@ -54,6 +54,12 @@ impl EditAudit<'_> {
                 let uncertainty =
                     (edit.action == Action::Unknown && is_needed).then_some(GapReason::MayReplace);
                 match gap.or(uncertainty) {
+                    _ if known.may_hold_data
+                        && edit.action.removes_object()
+                        && !has_no_data(self.stack, edit) =>
+                    {
+                        Some(EditObstacle::UnknownContents)
+                    }
                     Some(gap) => Some(gap.into()),
                     None => self.others.find_unknown_consumers(self.stack),
                 }
@@ -166,7 +172,8 @@ impl EditAudit<'_> {
 pub(super) fn find_effect(snapshot: &Snapshot, stack: &Stack, edit: &ResourceEdit) -> EditEffect {
     let tree = stack.tree.as_deref();
     let is_declared = || tree.is_some_and(|it| it.find_resource(&edit.address).is_some());
-    let holds_data = ResourceType::find(&edit.address.resource_type).is_irreplaceable();
+    let holds_data = ResourceType::find(&edit.address.resource_type).is_irreplaceable()
+        && !has_no_data(stack, edit);
     let mut losses = code_losses(snapshot).get(&stack.id).into_iter().flatten();
     let loss = losses.find(|it| [&it.address, &it.new_address].contains(&&edit.address));
     let action = match loss.map(|it| &it.cause) {
@@ -193,6 +200,12 @@ pub(super) fn find_effect(snapshot: &Snapshot, stack: &Stack, edit: &ResourceEdi
         Action::Destroy if is_declared() => EditEffect::DeletesInstances,
         action => action.into(),
     }
+}
+
+/// Whether the edited object is known to keep its data elsewhere, as a view does.
+fn has_no_data(stack: &Stack, edit: &ResourceEdit) -> bool {
+    let record = edit.row.and_then(|it| stack.record(it));
+    record.is_some_and(|it| it.row.attributes.holds_no_data)
 }
 
 /// Lists the edited arguments that may force replacement. Without a table for the provider, we

@@ -1,13 +1,13 @@
-//! The next apply destroys an object that holds data.
+//! The next apply destroys an object that [holds data](../reference/types.md#types-that-hold-data).
 //!
-//! A replacement table or bucket starts empty, and a replacement key can't decrypt existing data.
+//! A replacement table or queue starts empty, and a replacement key can't decrypt existing data.
 //! This matters even with only one stack. The editor and `check --since` also report a loss that
 //! [depends on an unknown value](../guide/reports.md#when-a-loss-is-in-doubt), and say what they
 //! assume.
 //!
 //! If you intend the loss, [accept it with a comment](../guide/reports.md#accept-a-loss). Losing
-//! something that is easier to replace, such as a queue's messages or an IP address, is only a note
-//! unless you set this check's severity.
+//! something that is easier to replace, such as a machine's boot disk or an IP address, is only a
+//! note unless you set this check's severity.
 //!
 //! # Example
 //!
@@ -39,7 +39,8 @@
 mod in_code;
 
 use gantrycd_analysis::{
-    Snapshot, ValueEffect, ValueHarm, ValueSource, name_downstream_loss, name_row_loss, value_harms,
+    NamedLoss, Snapshot, ValueEffect, ValueHarm, ValueSource, name_downstream_loss, name_row_loss,
+    value_harms,
 };
 use gantrycd_base::cache::{Digest, DigestBuilder};
 use gantrycd_base::text::{quote, with_article};
@@ -140,7 +141,11 @@ fn start_finding(location: Location, resource_type: &str, is_replaced: bool) -> 
             format!("data encrypted with the {noun} can no longer be read"),
         )
     } else {
-        let content = known.loses.unwrap_or("its data");
+        let content = known.loses.unwrap_or(if known.holds_data {
+            "its data"
+        } else {
+            "a value that was set outside Terraform"
+        });
         (
             format!(", losing {content}"),
             if is_replaced {
@@ -154,10 +159,9 @@ fn start_finding(location: Location, resource_type: &str, is_replaced: bool) -> 
     let finding = CHECK
         .finding(location, title)
         .with_notes_for(NoteVisibility::ProblemSummaries, [note]);
-    if known.is_irreplaceable() {
-        finding
-    } else {
-        finding.with_severity(Severity::Information)
+    match known.lesser_loss() {
+        Some(_) => finding.with_severity(Severity::Information),
+        None => finding,
     }
 }
 
@@ -185,8 +189,16 @@ fn finding(snapshot: &Snapshot, row: RowRef) -> Option<Finding> {
         finding = offer_to_keep(snapshot, finding, [row]);
     }
     add_cause_sites(snapshot, &mut finding);
-    finding.losses = vec![name_row_loss(snapshot, row)];
+    finding.losses = vec![with_content(name_row_loss(snapshot, row))];
     Some(finding)
+}
+
+/// Marks a loss as one of contents, which the type alone doesn't show for a value set by hand.
+fn with_content(loss: NamedLoss) -> NamedLoss {
+    NamedLoss {
+        has_content: true,
+        ..loss
+    }
 }
 
 /// Reports an object that is lost once another stack has applied a new output or parameter value.

@@ -11,7 +11,7 @@
 use gantrycd_base::versions::Versions;
 use gantrycd_identity::{Address, InstanceKey, ModulePath, ResourceType};
 
-use super::{Comparison, with_calls};
+use super::{Comparison, may_have_content, with_calls};
 use crate::causes::argument_digests::has_same_value;
 use crate::causes::stack_version::list_resources;
 use crate::evaluation::{BlockInstance, Repetition};
@@ -37,8 +37,7 @@ impl<'a> Comparison<'a> {
         address: &Address,
     ) -> Option<MissingMove> {
         let added = self.added.get_or_init(|| {
-            let is_store = |name: &str| ResourceType::find(name).has_content();
-            let all = list_resources(&self.after.evaluation, is_store).into_keys();
+            let all = list_resources(&self.after.evaluation, may_have_content).into_keys();
             all.filter(|it| self.before.evaluation.tree.find_resource(it).is_none())
                 .collect()
         });

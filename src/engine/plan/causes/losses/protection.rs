@@ -8,31 +8,37 @@
 //!
 //! A known `"ABANDON"` would clear the loss. This one is unknown, so it only casts doubt on it.
 
+use gantrycd_identity::ResourceType;
 use gantrycd_identity::overlap::OverlapType;
-use gantrycd_identity::{ProviderRules, ResourceType};
 
 use super::LossDoubt;
+use crate::evaluation::contents::{
+    declares_content, has_value, holds_no_data, list_keeping_arguments,
+};
 use crate::evaluation::{BlockInstance, Evaluation};
 
 type Block<'a> = (&'a Evaluation<'a>, &'a BlockInstance<'a>);
 
-/// Lists what may keep an object from being destroyed, or returns `None` if something does. The
-/// provider follows the settings of the last apply, so most of them are read from the `old` block.
+/// Lists what may keep an object's contents from being lost, or returns `None` if something does.
+/// The provider follows the settings of the last apply, so most are read from the `old` block.
 pub(super) fn list_doubts(
     resource_type: &str,
     old: Block,
     new: Option<Block>,
 ) -> Option<Vec<LossDoubt>> {
-    if !ResourceType::find(resource_type).is_always_deleted() {
+    let has_content =
+        declares_content(old.1.block, resource_type) && !holds_no_data(old.0, old.1, resource_type);
+    if !has_content || !ResourceType::find(resource_type).is_always_deleted() {
         return None;
     }
     let mut doubts = Vec::new();
-    for (name, keeping) in list_keeping_values(resource_type) {
-        let value = old.0.argument(old.1, name);
-        match value.to_visible_text() {
-            Some(text) if *text == *keeping => return None,
-            None if !value.is_null() => doubts.push(LossDoubt::MayBeKept(name)),
-            _ => {}
+    let archiving = list_archiving_flags(resource_type)
+        .map(|name| (name, has_value(&old.0.argument(old.1, name), "true", false)));
+    for (name, keeps) in list_keeping_arguments(old.0, old.1, resource_type).chain(archiving) {
+        match keeps {
+            Some(true) => return None,
+            Some(false) => {}
+            None => doubts.push(LossDoubt::MayBeKept(name)),
         }
     }
     let read_flag = |(evaluation, it): Block, flag| {
@@ -49,10 +55,8 @@ pub(super) fn list_doubts(
     Some(doubts)
 }
 
-/// Lists the arguments that make the provider keep or archive an object, each with that value.
-fn list_keeping_values(resource_type: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
+/// Lists the Boolean arguments that make the provider archive an object instead of deleting it.
+fn list_archiving_flags(resource_type: &str) -> impl Iterator<Item = &'static str> {
     let rules = OverlapType::find(resource_type).into_iter();
-    let flags = (rules.flat_map(|it| &it.rules)).filter_map(|id| id.rule().survives_with);
-    let arguments = ProviderRules::for_type(resource_type).keeping_arguments;
-    (arguments.iter().copied()).chain(flags.map(|name| (name, "true")))
+    (rules.flat_map(|it| &it.rules)).filter_map(|id| id.rule().survives_with)
 }

@@ -102,18 +102,18 @@ impl<'a> Comparison<'a> {
         let read = |argument: &ComparedArgument| {
             let old = self.before.evaluation.read_argument(blocks.old, argument);
             let new = self.after.evaluation.read_argument(blocks.new, argument);
-            (argument.predict_recorded(old.configured), new.configured)
+            (argument.predict_applied(old.configured), new.configured)
         };
         let (old, new) = read(argument);
         // An argument that comes or goes along with a retired one may be the same under a new name.
         let drops_retired = || {
             all.iter().any(|other| {
                 let (old, new) = read(other);
-                other.is_retired_from(&old, &new)
+                other.is_retired_from(&old.digests, &new)
             })
         };
         argument.compare(&old, &new) == ArgumentChange::Replaces
-            && (argument.is_set_in_both(&old, &new) || !drops_retired())
+            && (argument.is_set_in_both(&old.digests, &new) || !drops_retired())
     }
 
     /// Whether a partly unknown string changes, whichever values its unknown parts have.

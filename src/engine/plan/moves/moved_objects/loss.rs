@@ -25,11 +25,11 @@ const WRITE_ONLY_ENDING: &str = "_wo";
 /// describes the object completely.
 pub(super) fn find_loss(evaluations: &Evaluations, address: &Address) -> Option<Loss> {
     let known = ResourceType::find(&address.resource_type);
-    if known.is_irreplaceable() {
-        return Some(Loss::Data);
-    }
     if let Some(content) = known.loses {
         return Some(Loss::Content(content));
+    }
+    if known.is_irreplaceable() {
+        return Some(Loss::Data);
     }
     if ImportEffects::find(&address.resource_type).is_some_and(|it| it.generates_secret) {
         return Some(Loss::Content("its credentials"));

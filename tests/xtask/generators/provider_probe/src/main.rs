@@ -22,6 +22,7 @@ mod table;
 mod tests;
 mod trials;
 mod value;
+mod value_edits;
 mod versions;
 
 use std::path::{Path, PathBuf};
@@ -33,11 +34,13 @@ const PROVIDERS: [&str; 3] = ["aws", "google", "azurerm"];
 const USAGE: &str = "usage: provider-probe PROGRAMS ANSWERS [aws|google|azurerm]...
        provider-probe --versions PROGRAMS ANSWERS [aws|google|azurerm]...
        provider-probe --keys PROGRAMS
+       provider-probe --values PROGRAMS
        provider-probe --imports PROGRAMS SOURCES [aws|google|azurerm]...
 
 Without an option, writes replaces.json: the arguments that force replacement.
   --versions  writes replaces_by_version.json: where older provider versions differ from that
   --keys      checks the rules in src/identity/providers against the pinned providers
+  --values    records the plans that the tests compare our value rules with
   --imports   writes imports.json: the arguments that an import doesn't read
 
   PROGRAMS    the directory in which .ci/install-programs installed the providers
@@ -49,6 +52,10 @@ fn main() -> Result<()> {
     let arguments = Vec::from_iter(arguments.iter().map(String::as_str));
     match &arguments[..] {
         ["--keys", programs] => keys::check_all(Path::new(programs))?,
+        ["--values", programs] => {
+            let text = value_edits::record(Path::new(programs))?;
+            write_table(&value_edits::path(), &text)?;
+        }
         ["--versions", programs, answers, providers @ ..] => {
             for provider in select(providers)? {
                 eprintln!("Asking older versions of {provider} which arguments force replacement");

@@ -25,8 +25,6 @@ use crate::table;
 pub enum Effect {
     Replaces,
     May,
-    WhenOn,
-    WhenOff,
     Never,
 }
 

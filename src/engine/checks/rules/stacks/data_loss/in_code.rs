@@ -25,7 +25,7 @@ use gantrycd_language::eval::Location;
 use gantrycd_plan::causes::{Likelihood, Loss, LossCause, LossDoubt};
 use gantrycd_plan::{DELETE, LazyStack};
 
-use super::start_finding;
+use super::{start_finding, with_content};
 use crate::evidence::defaults::assume_defaults;
 use crate::evidence::sites::add_known_site;
 use crate::fixes::keep_fix::advise_move;
@@ -87,7 +87,11 @@ fn finding(
         LossCause::Replaced(path) => split_path(path).0,
         _ => DELETE,
     };
-    finding.losses = vec![name_loss(stack.id, &loss.address.to_string(), cause)];
+    finding.losses = vec![with_content(name_loss(
+        stack.id,
+        &loss.address.to_string(),
+        cause,
+    ))];
     add_causes(snapshot, stack, loss, change, &mut finding);
     for doubt in &loss.doubts {
         add_doubt(snapshot, doubt, &mut finding);
