@@ -428,6 +428,7 @@ fn list_wrong_assumptions(base: &Snapshot, real: &Stack) -> Vec<String> {
                 let mut values = others.iter().filter(|it| it.has_hash());
                 values.all(|value| all.iter().any(|it| it.matches(*value)))
             };
+            let (guessed, recorded) = (guessed.digests, recorded.digests);
             let is_known = !guessed.contains(&ValueDigest::Unknown)
                 && !recorded.contains(&ValueDigest::Unknown);
             // For a dynamically typed argument, the state also contains type names, so it may have

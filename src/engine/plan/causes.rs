@@ -20,6 +20,7 @@
 mod argument_digests;
 mod block_sources;
 mod change_sources;
+mod deferred_reads;
 mod edit_effects;
 mod edit_reach;
 mod literals;

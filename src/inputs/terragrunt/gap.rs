@@ -41,7 +41,7 @@ pub enum UnitGap {
     /// A file has a syntax error, is encrypted or can't be opened.
     #[error("a Terragrunt file is unreadable or has a syntax error")]
     UnreadableFile,
-    #[error("a Terragrunt file has an unsupported block or argument")]
+    #[error("a file has an unsupported block or argument")]
     UnknownSyntax,
     #[error("an included file is unknown or missing")]
     UnknownInclude,

@@ -264,6 +264,9 @@ fn classify(edit: &UncheckedEdit, address: Option<&Address>) -> Kind {
             "confirm that this stack, and each one that reads its state, can still plan after the \
              apply",
         ),
+        EditObstacle::UnseenImport => {
+            other("the imported object may differ from its block", CHECK_PLAN)
+        }
         EditObstacle::UnknownBlock => other("no rule for this block", CHECK_PLAN),
         EditObstacle::UnknownContents => other(
             "objects of this type can hold data",

@@ -124,15 +124,43 @@ fn a_file_affects_a_stack_that_names_its_directory() {
         ("${path.root}/../../functions/api/", "live/a\n"),
         ("../../functions/api/handler.py", "live/a\n"),
         ("${path.module}/../../functions/${var.name}", "live/a\n"),
+        ("${local.root}/functions/api", "live/a\n"),
+        ("${path.cwd}/../../functions/api", "live/a\n"),
+        ("./../../functions/api", "live/a\n"),
+        ("${abspath(path.module)}/../../functions/api", "live/a\n"),
+        (
+            r#"${format("%s/functions/%s", local.root, "api")}"#,
+            "live/a\n",
+        ),
+        ("${local.root}/functions/web", ""),
+        ("${abspath(local.root)}", ""),
         ("${path.module}/../../functions/api-v2", ""),
         ("${path.module}/../functions/api", ""),
         ("../../${var.name}", ""),
     ] {
         let workspace = Example::empty();
         let archive = format!("data \"archive_file\" \"a\" {{ source_dir = \"{path}\" }}\n");
-        workspace.write("live/a/main.tf", WEB.to_owned() + &archive);
+        let root = "locals { root = \"${path.module}/../..\" }\n";
+        workspace.write("live/a/main.tf", WEB.to_owned() + root + &archive);
         let listed = run(workspace.root(), &["affected", "functions/api/handler.py"]);
         assert_eq!(listed.out, expected, "{path}");
+    }
+}
+
+#[test]
+fn a_file_affects_a_unit_whose_input_names_its_directory() {
+    let workspace = Example::empty();
+    let unit = indoc! {r#"
+        terraform { source = "git::https://example.com/function.git?ref=v1" }
+        inputs = { code = ["${get_terragrunt_dir()}/../../functions/api"] }
+    "#};
+    workspace.write("live/a/terragrunt.hcl", unit);
+    for (file, expected) in [("api/main.py", "live/a\n"), ("web/main.py", "")] {
+        let listed = run(
+            workspace.root(),
+            &["affected", &format!("functions/{file}")],
+        );
+        assert_eq!(listed.out, expected, "{file}");
     }
 }
 

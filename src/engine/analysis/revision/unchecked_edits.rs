@@ -22,19 +22,21 @@ use std::collections::BTreeSet;
 use gantrycd_base::versions::Versions;
 use gantrycd_identity::module_words::suggests_update;
 use gantrycd_identity::{Address, ModulePath, output_address};
-use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_inputs::terragrunt::UnitGap;
 use gantrycd_plan::causes::{
     CallEdit, OutputEdit, StackEdits, list_edited_settings, may_call_store,
 };
-use gantrycd_plan::{Action, GapReason, LazyStack, Stack, StackContext};
+use gantrycd_plan::{Action, GapReason, LazyStack, ResolvedRow, Stack, StackContext};
 
 use super::changed_files::ChangedFiles;
+use crate::harm::overview::stack_moves;
 use crate::revision::touched::TouchedObject;
 use crate::snapshot::Snapshot;
 
 pub(super) use other_stacks::OtherStacks;
 use other_stacks::is_state_unknown;
-use outside_blocks::find_file_effect;
+use outside_blocks::{declares, find_file_effect, is_store};
 pub(super) use outside_blocks::{list_outside_blocks, reaches_store};
 pub(super) use resources::find_gap;
 use resources::{find_effect, list_replacement_causes};
@@ -110,6 +112,8 @@ pub enum EditObstacle {
     ProviderTarget,
     /// No check knows what the edited setting in the `terraform` block does.
     UnknownSetting,
+    /// No state shows the imported object's arguments, and a block that differs may replace it.
+    UnseenImport,
     /// The edited block has a keyword that we don't know.
     UnknownBlock,
     /// Only some objects of the deleted or replaced type hold data.
@@ -192,11 +196,14 @@ impl EditAudit<'_> {
             );
         }
         for target in imports {
-            add(
-                target.clone(),
-                EditEffect::Imports,
-                self.audit_import(target),
-            );
+            match self.audit_import(target) {
+                None if self.imports_unseen_store(target) => add(
+                    target.clone(),
+                    EditEffect::MayLoseData,
+                    Some(EditObstacle::UnseenImport),
+                ),
+                obstacle => add(target.clone(), EditEffect::Imports, obstacle),
+            }
         }
         for name in self.list_unresolved_reads() {
             let subject = format!("outputs.{name}");
@@ -214,7 +221,11 @@ impl EditAudit<'_> {
             );
         }
         if let Some(gap) = self.find_unit_gap() {
-            let may_reach_data = self.has_new_store_inputs();
+            // Unknown syntax may pass any value to a store. If we can tell which, it has its own line.
+            let may_reach_data = self.has_new_store_inputs()
+                || gap == UnitGap::UnknownSyntax.into()
+                    && edits.resources.is_empty()
+                    && declares(self.current(), is_store);
             for path in self.current().used_paths(&self.files.paths) {
                 let effect = find_file_effect(self.snapshot, path, may_reach_data);
                 add(
@@ -288,19 +299,38 @@ impl EditAudit<'_> {
         (edit.is_unknown && is_read).then_some(GapReason::UnknownValue.into())
     }
 
-    fn audit_import(&self, target: &str) -> Option<EditObstacle> {
-        // If the target's instance key is computed, match all instances of its block.
+    /// Lists the rows that an `import` block's target refers to. If its instance key is computed,
+    /// these are all instances of its block.
+    fn list_imported_rows(&self, target: &str) -> impl Iterator<Item = (RowId, &ResolvedRow)> {
         let exact = Address::parse(target).map(|it| it.to_string());
-        let prefix = target.split_inclusive('[').next()?;
+        let prefix = target.split_inclusive('[').next().unwrap_or(target);
         let rows = self.stack.rows.unpack_all().iter_enumerated();
-        let mut rows = rows
-            .filter(
-                |(_, row)| match (&exact, row.planned_address().to_string()) {
-                    (Some(exact), address) => address == *exact,
-                    (None, address) => address.starts_with(prefix),
-                },
-            )
-            .peekable();
+        rows.filter(
+            move |(_, row)| match (&exact, row.planned_address().to_string()) {
+                (Some(exact), address) => address == *exact,
+                (None, address) => address.starts_with(prefix),
+            },
+        )
+    }
+
+    /// Whether an `import` block takes over a store that we can't compare it with, because it
+    /// doesn't come from another stack.
+    fn imports_unseen_store(&self, target: &str) -> bool {
+        let moves = stack_moves(self.snapshot).iter();
+        let moved = moves.filter(|it| it.to == self.stack.id);
+        let moved = moved.flat_map(|it| it.objects.iter().chain(&it.accepted));
+        let moved: BTreeSet<_> = moved.map(|it| &it.new_address).collect();
+        let mut rows = self.list_imported_rows(target).map(|(_, row)| row);
+        self.stack.plan.is_none()
+            && rows.any(|row| {
+                row.change.action == Action::Import
+                    && is_store(&row.address.resource_type)
+                    && !moved.contains(row.planned_address())
+            })
+    }
+
+    fn audit_import(&self, target: &str) -> Option<EditObstacle> {
+        let mut rows = self.list_imported_rows(target).peekable();
         if rows.peek().is_none() {
             return Some(GapReason::UnknownValue.into());
         }

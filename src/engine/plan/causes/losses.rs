@@ -191,7 +191,7 @@ impl<'a> Comparison<'a> {
 }
 
 /// Iterates over a block instance and the module calls that lead to it, innermost first.
-fn with_calls<'a>(
+pub(super) fn with_calls<'a>(
     evaluation: &Evaluation<'a>,
     block: &BlockInstance<'a>,
 ) -> impl Iterator<Item = BlockInstance<'a>> {

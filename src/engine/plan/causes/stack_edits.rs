@@ -22,6 +22,7 @@ use gantrycd_inputs::state::saved_plan::{ResourceAction, SavedPlan};
 use gantrycd_language::eval::Value;
 
 use super::argument_digests::{ArgumentDigests, InputEdits, has_same_value};
+use super::deferred_reads::{DEPENDS_ON, list_deferred_stores};
 use super::edit_effects::{CollisionRisk, list_replacing_arguments};
 use super::edit_reach::find_reached_nodes;
 use super::stack_version::{Declared, StackVersion, index_rows, list_resources};
@@ -219,6 +220,7 @@ impl StackEdits {
             providers: comparison.compare_providers(),
             imports: comparison.compare_imports(),
         };
+        comparison.add_deferred_stores(&mut edits.resources);
         edits.assess_new_resources(&after);
         edits
     }
@@ -321,6 +323,26 @@ impl Comparison<'_> {
                     Action::Keep | Action::Update
                 )
             })
+    }
+
+    /// Marks the stores that a new `depends_on` may replace, although their blocks are unchanged.
+    fn add_deferred_stores(&self, edits: &mut Vec<ResourceEdit>) {
+        let versions = Versions {
+            old: self.before.evaluation(),
+            new: self.after.evaluation(),
+        };
+        let stores = list_deferred_stores(versions);
+        let edited = edits.iter().filter(|it| it.action != Action::Update);
+        let edited: BTreeSet<_> = edited.map(|it| it.address.clone()).collect();
+        for (address, block) in stores.into_iter().filter(|it| !edited.contains(&it.0)) {
+            edits.retain(|it| it.address != address);
+            let row = self.find_row(&address);
+            edits.push(ResourceEdit {
+                arguments: vec![DEPENDS_ON.into()],
+                replacing_arguments: vec![DEPENDS_ON.into()],
+                ..ResourceEdit::new(address, row, Some(block), Action::Unknown)
+            });
+        }
     }
 
     fn compare_resources(&self, mut resources: Resources) -> Vec<ResourceEdit> {

@@ -18,6 +18,7 @@ pub(super) const TABLE: &str = indoc! {r#"
 "#};
 pub(super) const TABLE_LOOKUP: &str =
     "data \"aws_dynamodb_table\" \"fares\" { name = \"fares\" }\n";
+const MACHINE: &str = "resource \"aws_instance\" \"web\" { ami = \"ami-01\" }\n";
 const TABLE_ARN: &str = "arn:aws:dynamodb:eu-west-1:111122223333:table/fares";
 
 pub(super) fn table_attributes(hash_key: &str) -> Value {
@@ -63,17 +64,10 @@ pub(super) fn check_plan(repository: &Repository, mut change: Value) -> Vec<Stri
 }
 
 #[test]
-fn replacing_a_table_fails_the_check_but_replacing_a_queue_does_not() {
-    let queue = "resource \"aws_sqs_queue\" \"jobs\" { name = \"jobs\" }\n";
+fn replacing_a_table_fails_the_check_but_replacing_a_machine_does_not() {
     for (code, old, new, finding, exit_code) in [
         (TABLE, "\"id\"", "\"day\"", "warning data-loss a", 1),
-        (
-            queue,
-            "= \"jobs\"",
-            "= \"tasks\"",
-            "information data-loss a",
-            0,
-        ),
+        (MACHINE, "ami-01", "ami-02", "information data-loss a", 0),
     ] {
         let repository = Repository::new(&[("a", code)]);
         repository.edit("a/main.tf", old, new);
@@ -93,8 +87,7 @@ fn configured_severity_turns_a_loss_back_into_a_note() {
 
 #[test]
 fn configured_severity_also_applies_to_a_minor_loss() {
-    let queue = r#"resource "aws_sqs_queue" "jobs" { name = "jobs" }"#;
-    let repository = Repository::new(&[("a", queue)]);
+    let repository = Repository::new(&[("a", MACHINE)]);
     repository.write("a/main.tf", "\n");
     assert_eq!(
         repository.findings("--since=HEAD"),

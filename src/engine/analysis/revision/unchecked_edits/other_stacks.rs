@@ -16,6 +16,7 @@ use gantrycd_inputs::project::{StackId, StackInput};
 use gantrycd_plan::{GapReason, LazyStack, ReadTarget, Stack, read_targets};
 
 use super::EditObstacle;
+use super::outside_blocks::declares;
 use crate::revision::former_outputs::may_name_output;
 use crate::scopes::may_share_scope;
 use crate::snapshot::Snapshot;
@@ -103,7 +104,7 @@ impl<'a> OtherStacks<'a> {
                     .any(|it| it == resource_type || is_entry(it))
                 && may_share_scope(it, self.snapshot.stacks.lazy(stack.id), resource_type)
         });
-        candidates.find_map(|other| {
+        let owner = candidates.find_map(|other| {
             let mut blocks = other.uncompared_blocks(&self.snapshot.registry).iter();
             let found = blocks.find(|it| {
                 let block = other.resource(it.block).base();
@@ -116,7 +117,41 @@ impl<'a> OtherStacks<'a> {
                             .is_none_or(|name| it.name.may_match(name))
             })?;
             Some(EditObstacle::GapElsewhere(found.gap, vec![other.id]))
-        })
+        });
+        owner.or_else(|| self.find_unplaced_entries(stack, resource_type))
+    }
+
+    /// Whether a new resource, such as an IAM binding, may overwrite a list that another stack adds
+    /// to. Its `ignore_changes` doesn't apply on creation, but only state proves that it is new.
+    pub(super) fn may_overwrite_list(&self, stack: &Stack, address: &Address) -> bool {
+        let list_type = &address.resource_type;
+        let own = stack.tree.as_ref().and_then(|it| it.find_resource(address));
+        let rules = OverlapType::find(list_type)
+            .into_iter()
+            .flat_map(|it| &it.rules);
+        let mut lists = rules.filter_map(|id| id.rule().list);
+        let is_entry = |name: &str| OverlapType::is_entry_in_list(name, list_type);
+        has_no_records(stack)
+            && own.is_some_and(|(_, block)| lists.any(|it| block.may_ignore_path(it)))
+            && (self.snapshot.stacks.iter_lazy())
+                .any(|it| it.id != stack.id && declares(it, is_entry))
+    }
+
+    /// Finds the stacks whose state has entries of a list of `list_type`, but doesn't show which
+    /// account they are in.
+    fn find_unplaced_entries(&self, owner: &Stack, list_type: &str) -> Option<EditObstacle> {
+        let gap = GapReason::UnknownScope;
+        let stacks = self.snapshot.stacks.iter_lazy().filter(|it| {
+            let coverage = &it.outline.coverage;
+            it.id != owner.id
+                && coverage.gaps.contains_key(&gap)
+                && (coverage.uncompared_types.iter())
+                    .any(|it| OverlapType::is_entry_in_list(it, list_type))
+                && !has_no_records(it)
+                && may_share_scope(it, self.snapshot.stacks.lazy(owner.id), list_type)
+        });
+        let stacks: Vec<_> = stacks.map(|it| it.id).collect();
+        (!stacks.is_empty()).then_some(EditObstacle::GapElsewhere(gap, stacks))
     }
 
     /// Finds the stacks that may already manage an imported object without their configuration

@@ -123,9 +123,20 @@ fn list_unused_files(
     edits.collect()
 }
 
+pub(super) fn is_store(resource_type: &str) -> bool {
+    ResourceType::find(resource_type).is_irreplaceable()
+}
+
+/// Whether any of a stack's modules declares a resource of a wanted type.
+pub(super) fn declares(stack: &LazyStack, is_wanted: impl Fn(&str) -> bool) -> bool {
+    let modules = stack.tree.iter().flat_map(|it| it.distinct_modules());
+    let mut blocks = modules.flat_map(|it| it.resources());
+    blocks
+        .any(|it| matches!(it.base().resource(), Some((Mode::Managed, name, _)) if is_wanted(name)))
+}
+
 /// Whether a block that holds data is deleted from a file, or edited in it.
 fn edits_store(old: &ConfigFile, new: &ConfigFile) -> bool {
-    let is_store = |name: &str| ResourceType::find(name).is_irreplaceable();
     old.blocks().any(|block| {
         matches!(block.resource(), Some((Mode::Managed, it, _)) if is_store(it))
             && !new.source().text().contains(old.source().slice(block.span))

@@ -98,6 +98,9 @@ impl EditAudit<'_> {
             if others.seems_to_share_state(stack) {
                 return Some(EditObstacle::SharedState);
             }
+            if others.may_overwrite_list(stack, &edit.address) {
+                return Some(GapReason::NoState.into());
+            }
             let owner = others.find_unknown_endpoints(stack, resource_type);
             if let Some(obstacle) =
                 owner.or_else(|| others.find_possible_owner(stack, &edit.address))

@@ -15,6 +15,7 @@ use gantrycd_base::files::normalize;
 use gantrycd_inputs::config::BlockRef;
 use gantrycd_plan::LazyStack;
 
+use super::outside_blocks::{declares, is_store};
 use super::{EditEffect, EditObstacle, UncheckedEdit};
 
 /// Lists a stack's unknown blocks that are added, edited or deleted, or that read one of the changed
@@ -32,7 +33,11 @@ pub(super) fn list_unknown_blocks(
     let to_edit = |subject| UncheckedEdit {
         subject,
         stack: Some(new.id),
-        effect: EditEffect::Changes,
+        effect: if declares(new, is_store) {
+            EditEffect::MayReachData
+        } else {
+            EditEffect::Changes
+        },
         arguments: Vec::new(),
         obstacle: EditObstacle::UnknownBlock,
     };
