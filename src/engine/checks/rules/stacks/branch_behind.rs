@@ -21,7 +21,7 @@
 //!
 //! - If a colleague applied another branch, don't apply this stack until that branch is merged.
 //! - If `git log` shows a merged deletion or move, revert it,
-//!   [keep the object](../guide/changes.md#what-the-next-apply-does), or
+//!   [keep the object](../guide/changes.md#the-fix-keep-the-object), or
 //!   [finish the move](../guide/changes.md#move-a-resource-to-another-stack).
 //!
 //! If your branch is simply behind, run `git merge origin/main` before applying:
