@@ -42,7 +42,6 @@ mod real_plan;
 mod stacks;
 pub mod uses;
 
-pub use evaluation::contents::declares_content;
 pub use evaluation::{
     BlockInstances, Evaluation, Evidence, InspectedExpression, InspectedValue, InstanceId,
     OutputSource, Repetition, TagsRejection, argument_or_blocks_value, argument_values,
@@ -58,8 +57,8 @@ pub use model::{
     QueryCache, REQUESTED, ReadTarget, ReplacementUncertainty, ResolvedRow, ResolvedTagValue,
     ResourceConfig, ResourceEndpoint, RowServers, ScopeKey, SectionTags, ShownScope, Stack,
     StackContext, StackOutputs, Successor, Successors, TAINTED, Tag, Uncertainty,
-    UnimportedArgumentRisk, UniqueName, UnknownReference, UnrecognizedKey, may_ignore_tag_changes,
-    overlap_uses_of_row, rule_input,
+    UnimportedArgumentRisk, UniqueName, UnknownReference, UnrecognizedKey, declares_content,
+    may_ignore_tag_changes, overlap_uses_of_row, rule_input,
 };
 pub use outputs::{
     GuessedRead, NextOutputs, OutputChanges, OutputSimulation, PassedValue, PlannedOutputs,

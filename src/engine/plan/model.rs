@@ -12,6 +12,7 @@
 
 mod change;
 mod configs;
+mod content;
 mod context;
 mod endpoint;
 mod footprint;
@@ -47,6 +48,7 @@ pub use change::{Action, Change, ChangeEvidence, DELETE, IdentityAfter, REQUESTE
 pub(crate) use change::{DEPOSED, PlanEvidence};
 pub(crate) use configs::ServingProvider;
 pub use configs::{ProviderConfig, ResourceConfig};
+pub use content::declares_content;
 pub use context::StackContext;
 pub(super) use context::TagObservation;
 pub use endpoint::{Endpoint, EndpointProof, ResourceEndpoint};

@@ -21,6 +21,10 @@ const CACHED_STATE: &str = ".gantrycd/state/a.json";
 fn refreshed() -> World {
     let world = World::new(&["a"]);
     world.outside.write("workspaces", "* default\n");
+    // The state also has a queue, which the next apply would otherwise destroy.
+    world
+        .workspace
+        .write("a/queue.tf", "resource \"aws_sqs_queue\" \"q\" {}\n");
     world.state("a", &bucket(&arn("a"), 7));
     assert_eq!(world.run(&["refresh", "a"]).code, Some(0));
     assert_eq!(world.run(&REQUIRE_STATES).code, Some(0));

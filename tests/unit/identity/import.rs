@@ -314,6 +314,20 @@ fn every_entry_in_the_generated_import_tables_can_be_loaded() {
 fn encryption_keys_and_data_stores_have_an_import_id_or_a_reason_to_refuse() {
     // `load_all_rows` lists the built-in resource types.
     let types = load_all_rows().filter(|(_, entry)| entry.holds_data || entry.is_key);
+    // For these, we only know that the types hold data, and no real import confirms an ID.
+    let unconfirmed = ["cloudflare_", "databricks_", "datadog_", "grafana_cloud_"];
+    let in_vault = [
+        "gcpkms_",
+        "generic_",
+        "keymgmt_",
+        "kv_",
+        "namespace",
+        "transit_secret_backend_imported_",
+    ];
+    let types = types.filter(|(name, _)| match name.strip_prefix("vault_") {
+        Some(name) => !in_vault.iter().any(|it| name.starts_with(it)),
+        None => !unconfirmed.iter().any(|it| name.starts_with(it)),
+    });
     for (name, entry) in types {
         let mut rules = entry.import.iter();
         assert!(

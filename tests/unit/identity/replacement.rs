@@ -6,12 +6,14 @@
 //! "80", "443", Replaces)` says that changing an ordinary argument from 80 to 443 forces
 //! replacement. `Same` means that it doesn't.
 
+use std::collections::BTreeSet;
+
 use gantrycd_identity::replacement::ArgumentChange::{MayReplace, Replaces, Same, Unknown};
 use gantrycd_identity::replacement::{
     AppliedArgument, ArgumentChange, ArgumentList, ComparedArgument, ConfiguredArgument,
     RecordedArguments, ValueDigest,
 };
-use gantrycd_identity::{CLOUDS, Mode};
+use gantrycd_identity::{CLOUDS, Mode, ResourceType};
 use gantrycd_inputs::state::read;
 use serde_json::{Value as Json, json};
 
@@ -294,7 +296,15 @@ fn replacement_tables_are_loaded_completely_and_list_no_secret_arguments() {
         for (name, arguments) in latest["types"].as_object().unwrap() {
             let paths = ComparedArgument::list(Mode::Managed, name).iter();
             let paths = Vec::from_iter(paths.map(|argument| argument.path));
-            assert_eq!(paths, Vec::from_iter(arguments.as_object().unwrap().keys()));
+            let generated = arguments.as_object().unwrap().keys().map(String::as_str);
+            let ruled = ResourceType::find(name)
+                .value_rules
+                .iter()
+                .map(|it| it.argument);
+            assert_eq!(
+                paths,
+                Vec::from_iter(BTreeSet::from_iter(generated.chain(ruled)))
+            );
             // An argument with a secret-sounding name is only allowed if it's a Boolean (`switch`).
             // EFS's `creation_token` is only a name.
             let is_secret = |path: &&&str| {

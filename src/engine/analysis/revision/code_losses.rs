@@ -84,9 +84,7 @@ pub fn has_current_state(snapshot: &Snapshot, stack: &LazyStack) -> bool {
 /// Whether any of a stack's modules declares a resource whose object has contents.
 fn has_content(stack: &LazyStack) -> bool {
     let modules = stack.tree.iter().flat_map(|it| it.distinct_modules());
-    modules.flat_map(|it| it.resources()).any(|block| {
-        matches!(block.base().resource(), Some((Mode::Managed, name, _)) if declares_content(block, name))
-    })
+    modules.flat_map(|it| it.resources()).any(declares_content)
 }
 
 /// Whether a stack gets another directory and state address, and keeps too little of its

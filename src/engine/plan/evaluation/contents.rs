@@ -5,35 +5,18 @@
 //! resource "aws_db_instance" "reports" {
 //!   replicate_source_db = aws_db_instance.orders.identifier # The data lives elsewhere.
 //! }
-//! resource "aws_ssm_parameter" "token" {
-//!   lifecycle { ignore_changes = [value] } # Someone sets the real value by hand.
-//! }
 //! resource "google_sql_database" "shop" {
 //!   deletion_policy = "ABANDON" # The provider keeps the database.
 //! }
 //! ```
 
 use gantrycd_identity::{ProviderRules, ResourceType, Setting};
-use gantrycd_inputs::config::MergedBlock;
 use gantrycd_language::eval::{Type, Value};
 
 use super::{BlockInstance, Evaluation, ResolvedProviderBlock};
 
 /// The one argument that keeps objects and that a `provider` block or the type can set by default.
 const DELETION_POLICY: &str = "deletion_policy";
-
-/// Whether a block declares a store, or a value that is set outside Terraform.
-pub fn declares_content(block: &MergedBlock, resource_type: &str) -> bool {
-    ResourceType::find(resource_type).has_content() || ignores_value(block, resource_type)
-}
-
-/// Whether a block leaves its object's value to a person or another program.
-pub(crate) fn ignores_value(block: &MergedBlock, resource_type: &str) -> bool {
-    let mut arguments = ResourceType::find(resource_type)
-        .holds_data_if_ignored
-        .iter();
-    arguments.any(|it| block.may_ignore_part_of(it))
-}
 
 /// Whether a resource's data certainly lives elsewhere.
 pub(crate) fn holds_no_data(

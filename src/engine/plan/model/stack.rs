@@ -23,10 +23,9 @@ use gantrycd_inputs::state::RecordedRow;
 use gantrycd_language::eval::Location;
 use index_vec::IndexVec;
 
-use crate::evaluation::contents::ignores_value;
-
 use super::change::Action;
 use super::configs::{ProviderConfig, ResourceConfig};
+use super::content::declares_content;
 use super::context::StackContext;
 use super::footprint::{ExceededLimits, Footprint};
 use super::gap::{KeyGaps, UnidentifiedInstances};
@@ -187,7 +186,7 @@ impl Stack {
             let resource_type = &row.address.resource_type;
             let block = self.rows.resource_id(id).map(|it| self.resource(it));
             let has_content = ResourceType::find(resource_type).has_content()
-                || block.is_some_and(|it| ignores_value(it, resource_type));
+                || block.is_some_and(declares_content);
             row.deposed.is_none()
                 && row.address.mode == Mode::Managed
                 && has_content

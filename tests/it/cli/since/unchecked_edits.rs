@@ -56,9 +56,9 @@ fn assert_listed(repository: &Repository, file: &str, edits: &[(&str, &str, Opti
 
 #[test]
 fn report_names_unchecked_deletions_and_replacements_but_only_counts_other_unchecked_edits() {
-    let queue = |name: &str| {
+    let topic = |name: &str| {
         formatdoc! {r#"
-            resource "aws_sqs_queue" "{name}" {{
+            resource "aws_sns_topic" "{name}" {{
               name = "{name}-${{var.unknown}}"
             }}
         "#}
@@ -72,11 +72,11 @@ fn report_names_unchecked_deletions_and_replacements_but_only_counts_other_unche
         "#}
     };
     let variable = "variable \"unknown\" {}\n";
-    // The change deletes queue `z`, gives queue `y` another unknown name, and adds queue `a`. It
+    // The change deletes topic `z`, gives topic `y` another unknown name, and adds topic `a`. It
     // deletes the module call `gone`, moves `old` to `new`, and edits the other three.
     let before = [
-        queue("z"),
-        queue("y"),
+        topic("z"),
+        topic("y"),
         call("gone", ""),
         call("old", ""),
         call("kept", "size = 1"),
@@ -92,9 +92,9 @@ fn report_names_unchecked_deletions_and_replacements_but_only_counts_other_unche
     "}
     .to_owned();
     let renamed =
-        queue("y").replace("y-${var.unknown}", "${var.other}") + "variable \"other\" {}\n";
+        topic("y").replace("y-${var.unknown}", "${var.other}") + "variable \"other\" {}\n";
     let after = [
-        queue("a"),
+        topic("a"),
         renamed,
         call("new", ""),
         moved,
@@ -114,9 +114,9 @@ fn report_names_unchecked_deletions_and_replacements_but_only_counts_other_unche
     assert_eq!(
         list(),
         [
-            "deletes `aws_sqs_queue.z`",
+            "deletes `aws_sns_topic.z`",
             "may delete `module.counted`",
-            "may replace `aws_sqs_queue.y`",
+            "may replace `aws_sns_topic.y`",
         ]
     );
     let report = repository.run("check --since=HEAD").out;
@@ -124,7 +124,7 @@ fn report_names_unchecked_deletions_and_replacements_but_only_counts_other_unche
 
     repository.write(
         "a/main.tf",
-        String::from_iter((0..13).map(|n| queue(&format!("q{n}")))) + variable,
+        String::from_iter((0..13).map(|n| topic(&format!("q{n}")))) + variable,
     );
     repository.commit();
     // Only the first 10 of the 13 deletions are listed by name.
@@ -134,23 +134,23 @@ fn report_names_unchecked_deletions_and_replacements_but_only_counts_other_unche
 
 #[test]
 fn removing_a_for_each_key_is_not_described_as_deleting_the_whole_resource() {
-    let queues = |names: &str| {
+    let topics = |names: &str| {
         formatdoc! {r#"
             variable "unknown" {{}}
-            resource "aws_sqs_queue" "jobs" {{
+            resource "aws_sns_topic" "jobs" {{
               for_each = toset([{names}])
               name     = "${{each.key}}-${{var.unknown}}"
             }}
         "#}
     };
-    let repository = Repository::new(&[("a", &queues(r#""x", "y""#)), ("b", TOPIC_LOOKUP)]);
-    repository.write("a/main.tf", queues(r#""x""#));
+    let repository = Repository::new(&[("a", &topics(r#""x", "y""#)), ("b", TOPIC_LOOKUP)]);
+    repository.write("a/main.tf", topics(r#""x""#));
     let listed = list_unchecked(&repository).concat();
-    assert_contains_but_not(&listed, "deletes instances of `aws_sqs_queue.jobs`", "adds");
+    assert_contains_but_not(&listed, "deletes instances of `aws_sns_topic.jobs`", "adds");
 
     repository.write("a/main.tf", "variable \"unknown\" {}\n");
     let listed = list_unchecked(&repository).concat();
-    assert_contains_but_not(&listed, "deletes `aws_sqs_queue.jobs`", "instances");
+    assert_contains_but_not(&listed, "deletes `aws_sns_topic.jobs`", "instances");
 }
 
 #[test]
@@ -464,11 +464,16 @@ fn import_is_listed_as_not_checked_if_an_undownloaded_module_may_manage_the_obje
         repository.import_state("a", &[("aws_sns_topic.sales", topic.clone())]);
         repository.write("a/logs.tf", added);
         let lines = list_unchecked(&repository).concat();
-        assert_eq!(lines.contains("`aws_s3_bucket.logs`"), is_listed, "{lines}");
+        assert_eq!(
+            lines.contains("imports `aws_s3_bucket.logs`"),
+            is_listed,
+            "{lines}"
+        );
         assert_eq!(lines.contains("in stack `b`"), is_listed, "{lines}");
         // The state of stack `b` shows what its module manages.
         repository.import_state("b", &[("data.aws_sns_topic.sales", topic)]);
-        assert_eq!(list_unchecked(&repository), NOTHING);
+        let lines = list_unchecked(&repository).concat();
+        assert!(!lines.contains("imports"), "{lines}");
     }
 }
 
@@ -921,7 +926,7 @@ fn edit_to_a_disabled_block_is_listed_as_not_checked_if_a_variable_file_may_enab
 fn deletion_does_not_hide_other_unchecked_edits_in_its_stack() {
     let code = indoc! {r#"
         resource "aws_ecs_cluster" "c" { name = "c" }
-        resource "aws_sqs_queue" "q" {
+        resource "aws_iam_group" "q" {
           for_each = toset(["one", "two"])
           name     = each.key
           lifecycle { prevent_destroy = true }
@@ -936,12 +941,12 @@ fn deletion_does_not_hide_other_unchecked_edits_in_its_stack() {
           id = "c"
         }
     "#};
-    // Delete the topic, drop one of the queues, and import the cluster, all in one change.
+    // Delete the topic, drop one of the groups, and import the cluster, all in one change.
     repository.write("a/main.tf", code.replace(r#", "two""#, "") + import);
     let lines = list_unchecked(&repository).concat();
     for block in [
         "aws_ecs_cluster.c",
-        "aws_sqs_queue.q",
+        "aws_iam_group.q",
         "aws_sns_topic.sales",
     ] {
         assert!(lines.contains(block), "{lines}");

@@ -12,10 +12,9 @@ use gantrycd_identity::ResourceType;
 use gantrycd_identity::overlap::OverlapType;
 
 use super::LossDoubt;
-use crate::evaluation::contents::{
-    declares_content, has_value, holds_no_data, list_keeping_arguments,
-};
+use crate::evaluation::contents::{has_value, holds_no_data, list_keeping_arguments};
 use crate::evaluation::{BlockInstance, Evaluation};
+use crate::model::declares_content;
 
 type Block<'a> = (&'a Evaluation<'a>, &'a BlockInstance<'a>);
 
@@ -26,8 +25,7 @@ pub(super) fn list_doubts(
     old: Block,
     new: Option<Block>,
 ) -> Option<Vec<LossDoubt>> {
-    let has_content =
-        declares_content(old.1.block, resource_type) && !holds_no_data(old.0, old.1, resource_type);
+    let has_content = declares_content(old.1.block) && !holds_no_data(old.0, old.1, resource_type);
     if !has_content || !ResourceType::find(resource_type).is_always_deleted() {
         return None;
     }
