@@ -331,11 +331,13 @@ impl Comparison<'_> {
             old: self.before.evaluation(),
             new: self.after.evaluation(),
         };
-        let stores = list_deferred_stores(versions);
-        let edited = edits.iter().filter(|it| it.action != Action::Update);
-        let edited: BTreeSet<_> = edited.map(|it| it.address.clone()).collect();
-        for (address, block) in stores.into_iter().filter(|it| !edited.contains(&it.0)) {
-            edits.retain(|it| it.address != address);
+        let mut stores = BTreeMap::from_iter(list_deferred_stores(versions));
+        // An update may now be a replacement. Any other edit already says more than that.
+        edits.retain(|it| it.action != Action::Update || !stores.contains_key(&it.address));
+        for edit in &*edits {
+            stores.remove(&edit.address);
+        }
+        for (address, block) in stores {
             let row = self.find_row(&address);
             edits.push(ResourceEdit {
                 arguments: vec![DEPENDS_ON.into()],
