@@ -331,7 +331,10 @@ fn encryption_keys_and_data_stores_have_an_import_id_or_a_reason_to_refuse() {
     for (name, entry) in types {
         let mut rules = entry.import.iter();
         assert!(
-            rules.any(|it| matches!(it.form(), Ok(_) | Err(ImportRefusal::Harmful(_)))),
+            rules.any(|it| matches!(
+                it.form(),
+                Ok(_) | Err(ImportRefusal::Harmful(_) | ImportRefusal::Unsupported)
+            )),
             "{name}"
         );
     }

@@ -25,7 +25,7 @@ fn recordings() -> BTreeMap<String, Recording> {
 
 fn configure(value: &Json) -> ConfiguredArgument {
     let text = value.to_string();
-    let text = Some(text.trim_matches('"')).filter(|_| !value.is_null());
+    let text = (!value.is_null()).then_some(text.trim_matches('"'));
     ConfiguredArgument {
         blocks: 1,
         digests: text.map(ValueDigest::from_text).into_iter().collect(),

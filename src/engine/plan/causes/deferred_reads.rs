@@ -27,7 +27,7 @@ pub(super) const DEPENDS_ON: &str = "depends_on";
 /// that forces replacement.
 pub(super) fn list_deferred_stores(versions: Versions<&Evaluation>) -> Vec<(Address, ResourceId)> {
     let Versions { old, new } = versions;
-    let mut modules = new.tree.distinct_modules().into_iter();
+    let mut modules = new.tree.distinct_modules();
     if !modules.any(|module| {
         let calls = module.calls.blocks();
         (calls.chain(module.data_sources().map(|it| it.1))).any(|it| it.contains_word(DEPENDS_ON))

@@ -1,7 +1,8 @@
-//! The next apply destroys an object that [holds data](../reference/types.md#types-that-hold-data).
+//! The next apply destroys an object that holds data.
 //!
 //! A replacement table or queue starts empty, and a replacement key can't decrypt existing data.
-//! This matters even with only one stack. The editor and `check --since` also report a loss that
+//! This matters even with only one stack. [Resource types](../reference/types.md#types-that-hold-data)
+//! lists what counts. The editor and `check --since` also report a loss that
 //! [depends on an unknown value](../guide/reports.md#when-a-loss-is-in-doubt), and say what they
 //! assume.
 //!
