@@ -315,7 +315,15 @@ fn encryption_keys_and_data_stores_have_an_import_id_or_a_reason_to_refuse() {
     // `load_all_rows` lists the built-in resource types.
     let types = load_all_rows().filter(|(_, entry)| entry.holds_data || entry.is_key);
     // For these, we only know that the types hold data, and no real import confirms an ID.
-    let unconfirmed = ["cloudflare_", "databricks_", "datadog_", "grafana_cloud_"];
+    let unconfirmed = [
+        "cloudflare_",
+        "databricks_",
+        "datadog_",
+        "grafana_cloud_",
+        "google_active_directory_domain",
+        "google_apigee_organization",
+        "google_vertex_ai_tensorboard",
+    ];
     let in_vault = [
         "gcpkms_",
         "generic_",
