@@ -142,10 +142,13 @@ async fn may_be_skipped(context: &FetchContext, target: &FetchTarget, deadline: 
 /// Improves the message for a failure that may be caused by a dependency without outputs, which
 /// Terragrunt's own error doesn't mention.
 fn explain_mocks(mut outcome: FetchOutcome) -> FetchOutcome {
+    // Terragrunt 1.2 ends its error with the second of these.
+    let signs = [
+        "no variable named \"dependency\"",
+        "If you do not require outputs from your dependency",
+    ];
     if let FetchOutcome::Failed(failure) = &mut outcome
-        && failure
-            .tool_message
-            .contains("no variable named \"dependency\"")
+        && signs.iter().any(|it| failure.tool_message.contains(it))
     {
         failure.message =
             "a dependency may have no outputs: apply it, or allow its `mock_outputs` \
