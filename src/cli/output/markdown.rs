@@ -268,11 +268,14 @@ impl SummaryPage<'_> {
                 .comments
                 .iter()
                 .map(|it| self.redaction.apply(it.clone()));
-            let comments = comments.map(|it| format!("\n    - {}", markdown::code(it)));
-            add_detail(
-                &(self.prose(&note.instruction) + &String::from_iter(comments)),
-                None,
-            );
+            let mut list: String = comments
+                .map(|it| format!("\n    - {}", markdown::code(it)))
+                .collect();
+            // The comments for hundreds of stacks would crowd out the problem itself.
+            if list.len() > MAX_SECTION_BYTES {
+                list = "\n    - omitted for space: run `gantrycd-ls check` to see them".to_owned();
+            }
+            add_detail(&(self.prose(&note.instruction) + &list), None);
         }
         if let Some(help) = &problem.text.help() {
             add_detail("**help**", Some(help));

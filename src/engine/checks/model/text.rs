@@ -13,6 +13,10 @@ use serde::{Deserialize, Serialize};
 use super::steps::{Recipe, Step};
 use super::{FindingNote, Help, Medium, NoteVisibility, Phrase};
 
+/// The size above which a message leaves out its `allow` comments, because GitHub cuts off a long
+/// annotation before its help.
+const MAX_COMMENT_BYTES: usize = 2_000;
+
 /// The parts of a diagnostic message. The title is capitalized, while labels, notes and help start
 /// in lowercase, as in `rustc`. None of them ends with a period.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -62,8 +66,13 @@ impl Text {
             .iter()
             .map(|help| format!("help: {}", help.describe(medium)));
         let acceptance = self.acceptance.iter().filter(|_| medium == Medium::Report);
-        let acceptance =
-            acceptance.map(|it| format!("note: {}\n{}", it.instruction, it.comments.join("\n")));
+        let acceptance = acceptance.map(|it| {
+            let mut comments = it.comments.join("\n");
+            if comments.len() > MAX_COMMENT_BYTES {
+                comments = "omitted for space: run `gantrycd-ls check` to see them".to_owned();
+            }
+            format!("note: {}\n{comments}", it.instruction)
+        });
         let lines: Vec<_> = start.chain(notes).chain(acceptance).chain(help).collect();
         lines.join("\n")
     }
