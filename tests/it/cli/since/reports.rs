@@ -180,9 +180,8 @@ fn vpc_replacement_that_breaks_four_stacks_is_reported_as_one_problem_in_every_f
     assert_eq!(findings[0]["group"], findings[1]["group"]);
     assert_ne!(findings[0]["title"], findings[1]["title"]);
 
-    // One `allow` comment above the edited `cidr_block` suppresses both findings.
-    let comment = "  # gantrycd-ls: allow destroys-parent\n  cidr_block = \"10.9";
-    repository.edit("network/main.tf", "  cidr_block = \"10.9", comment);
+    // The comments that the report suggests accept both findings.
+    repository.accept_from_report();
     assert_eq!(repository.run("check --since=HEAD").code, Some(0));
 }
 

@@ -36,7 +36,7 @@ fn with_mutual_breakage() -> Repository {
 /// Asserts that prose never calls the stack `.` or "stack the root stack", and that the commands
 /// quoted in it never say "root stack".
 fn assert_naming_in_prose(text: &str) {
-    let command = Regex::new(r"`(gantrycd-ls|stack) [^`]*`").unwrap();
+    let command = Regex::new(r"`(gantrycd-ls|stack) [^`]*`|allow [\w-]+( [\w./@,-]+)+").unwrap();
     for found in command.find_iter(text) {
         assert!(!found.as_str().contains("root stack"), "{text}");
     }
