@@ -10,9 +10,9 @@ mod behavior;
 mod ids;
 
 use arcstr::ArcStr;
+use gantrycd_language::eval::is_hole;
 
 use self::behavior::AzureBehavior;
-use super::placeholder::{ANY_ACCOUNT, is_placeholder};
 use super::{DefaultTagsSyntax, IdentityRule, ProviderRules, TagRules, TagScheme};
 use crate::contract::shared_rules::{DECLARED_ID, FOREIGN_ID, OPT_OUT_TAG, REALM};
 
@@ -95,7 +95,7 @@ fn check_subscription(subscription: &str) -> Result<(), &'static str> {
 fn normalize_path(path: &str) -> Result<String, &'static str> {
     let (subscription, pairs) = path.split_once('/').unwrap_or((path, ""));
     let mut normal = [PREFIX, subscription].concat();
-    if !is_placeholder(subscription) && subscription != ANY_ACCOUNT {
+    if !is_hole(subscription) {
         check_subscription(subscription)?;
         normal.make_ascii_lowercase();
     }

@@ -9,12 +9,12 @@
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
+use gantrycd_language::eval::{HoleKind, has_holes};
 use rustc_hash::FxHashMap;
 use serde::Deserialize;
 
 use super::endpoint::{host, public_address};
 use super::naming::{hash_name, id_prefixes};
-use super::placeholder::{has_placeholder, placeholder};
 use super::template::{KeySource, KeyValues, ValueTemplate, normalize};
 use super::{ProviderBehavior, ProviderRules, normalize_azure_id};
 
@@ -58,14 +58,14 @@ impl EndpointSource {
     /// or a cloud ID is treated as a label.
     pub fn declared_scope(&self, value: &str) -> String {
         self.find_global_scope(value)
-            .unwrap_or_else(|| placeholder(value))
+            .unwrap_or_else(|| HoleKind::Label.hole(value))
     }
 
     /// Converts an endpoint back to a value for the `scopes` setting. Returns `None` if it contains
     /// a placeholder, or if no value would produce it.
     pub fn to_setting(&self, scope: &str) -> Option<String> {
         let mut values = [scope.to_owned(), format!("https://{scope}")].into_iter();
-        values.find(|it| !has_placeholder(it) && self.declared_scope(it) == scope)
+        values.find(|it| !has_holes(it) && self.declared_scope(it) == scope)
     }
 
     /// Reads the owner (the tenant on the server) from a provider block. Returns `None` if the

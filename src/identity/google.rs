@@ -11,9 +11,9 @@ pub(crate) mod ids;
 
 use self::behavior::GoogleBehavior;
 use super::endpoint::{host, is_in_domain};
-use super::placeholder::is_placeholder;
 use super::{DefaultTagsSyntax, IdentityRule, NoIdentity, ProviderRules, TagRules, TagScheme};
 use crate::contract::shared_rules::{DECLARED_ID, DEFAULT_TAGS_ID, FOREIGN_ID, OPT_OUT_TAG, REALM};
+use gantrycd_language::eval::is_hole;
 
 pub(super) const PROVIDER: ProviderRules = ProviderRules {
     name: "google",
@@ -112,9 +112,7 @@ fn check_id(resource_type: &str, id: &str) -> Result<(), &'static str> {
     let [kind, scope] = std::array::from_fn(|_| segments.next().unwrap_or_default());
     let has_scope = match kind {
         // Apigee names its organization after the project.
-        "projects" | "organizations" => {
-            is_project_id(scope) || is_number(scope) || is_placeholder(scope)
-        }
+        "projects" | "organizations" => is_project_id(scope) || is_number(scope) || is_hole(scope),
         "folders" => is_number(scope),
         "billingAccounts" => is_billing_account(scope),
         _ => false,

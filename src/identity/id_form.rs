@@ -12,7 +12,7 @@
 
 use std::borrow::Cow;
 
-use gantrycd_language::eval::{Marks, TextPattern, Value};
+use gantrycd_language::eval::{Hole, Marks, PartialText, Value};
 use serde::Deserialize;
 use serde::de::value::Error as FormError;
 use smallvec::SmallVec;
@@ -261,7 +261,7 @@ impl IdForm {
 /// a secret's random suffix or a role's path. Returns `None` for all other parts.
 fn lookup_wildcard_text<'a>(template: &ValueTemplate) -> Option<Cow<'a, str>> {
     match template.terms().next()? {
-        TemplateTerm::Generated(Some(length)) => Some("?".repeat(*length).into()),
+        TemplateTerm::Generated(Some(_)) => Some(Hole::ANONYMOUS.as_str().into()),
         TemplateTerm::Input(KeyInput::Attribute("path"), _) => Some("/".into()),
         _ => None,
     }
@@ -407,7 +407,7 @@ impl<'a> RecordedName<'a> {
 
     /// Whether the object keeps this name when the argument's value matches `pattern`, which may
     /// have unknown parts. Returns `None` if that can't be decided.
-    pub fn fits_pattern(&self, pattern: TextPattern) -> Option<bool> {
+    pub fn fits_pattern(&self, pattern: PartialText) -> Option<bool> {
         match pattern.as_whole_text() {
             Some(text) if text == self.text => Some(true),
             Some(text) => self.fits_value(&Value::text(text)),
@@ -422,12 +422,12 @@ impl<'a> RecordedName<'a> {
     }
 
     /// Whether the provider generated this name from `prefix`, or `None` if that is unknown.
-    pub fn fits_prefix(&self, mut prefix: TextPattern) -> Option<bool> {
+    pub fn fits_prefix(&self, mut prefix: PartialText) -> Option<bool> {
         let Some(suffix) = prefix
             .as_whole_text()
             .and_then(|text| self.text.strip_prefix(text))
         else {
-            prefix.push_gap();
+            prefix.push(Hole::ANONYMOUS.as_str());
             return self.is_excluded_by(prefix).then_some(false);
         };
         match suffix.bytes().take_while(u8::is_ascii_hexdigit).count() {
@@ -464,7 +464,7 @@ impl<'a> RecordedName<'a> {
     }
 
     /// Whether every value that matches `pattern` is certain to produce a different name.
-    pub(crate) fn is_excluded_by(&self, mut pattern: TextPattern) -> bool {
+    pub(crate) fn is_excluded_by(&self, mut pattern: PartialText) -> bool {
         if let Some(text) = pattern.as_whole_text() {
             return text != self.text && self.differs_from(&Value::text(text));
         }

@@ -11,12 +11,12 @@ mod effects;
 use std::borrow::Cow;
 use std::cell::Cell;
 
+use gantrycd_language::eval::has_holes;
 use serde::Deserialize;
 use smallvec::SmallVec;
 
 use super::id_form::IdForm;
 use super::overlap::{OverlapType, RuleEvidence, is_hashed, is_value, split_elements};
-use super::placeholder::has_placeholder;
 use super::template::{KeyInput, KeyValues, NormalForm, ValueTemplate, unknown};
 use super::{Mode, PlacementPart, ProviderRules, ResourceType, RowAttributes, SENSITIVE, StateRow};
 
@@ -267,7 +267,7 @@ impl ResourceType {
             }
             // For a stack without state, `--since` substitutes assumed resource instances, whose
             // values can contain placeholders.
-            if has_placeholder(text) {
+            if has_holes(text) {
                 return Err(ImportRefusal::NotStored);
             }
             if !is_hashed(text) {

@@ -55,7 +55,7 @@ pub mod mention;
 pub mod module_words;
 pub mod naming;
 pub mod overlap;
-pub mod placeholder;
+pub mod partial_id;
 mod provider;
 mod provider_file;
 pub mod replacement;
@@ -66,7 +66,6 @@ mod sensitive_attributes;
 mod setting;
 pub mod shown_id;
 pub mod shown_key;
-pub mod spelled_names;
 mod tables;
 pub mod template;
 

@@ -23,6 +23,7 @@ use std::borrow::Cow;
 use std::fmt;
 
 use arcstr::ArcStr;
+use gantrycd_language::eval::{HoleKind, has_hole_of};
 use serde::{Deserialize, Serialize};
 use siphasher::sip::SipHasher13;
 
@@ -197,6 +198,7 @@ impl<'a> NormalId<'a> {
         // Unlike `all`, `fold` lets the compiler test many bytes at once.
         let is_plain = |it: u8| (it > b' ') & (it != b'*') & (it != b'?') & (it != b'{');
         let is_exact = text.bytes().fold(true, |all, byte| all & is_plain(byte));
+        let is_exact = is_exact && !has_hole_of(HoleKind::Lookup, text);
         is_exact.then(|| IdHash::new(text, self.is_regional))
     }
 

@@ -14,6 +14,7 @@ use std::collections::BTreeMap;
 use std::mem::take;
 use std::sync::Arc;
 
+use gantrycd_language::eval::has_holes;
 use serde::Deserialize;
 
 use super::behavior::{PlacementLookup, PlacementSource};
@@ -23,7 +24,6 @@ use super::import::ImportRule;
 use super::mention::{BindingAttributes, FurtherId, IdHash, ObjectPart, find_ids, hash_whole_id};
 use super::naming::is_name_argument;
 use super::overlap::{CLOUD_SCOPE, OverlapRole, OverlapRule, OverlapType};
-use super::placeholder::has_placeholder;
 use super::replacement::{ArgumentList, ProviderVersion, StableResults, ValueRule};
 use super::search::{GENERATED_ATTRIBUTE, SearchType};
 use super::setting::Setting;
@@ -68,6 +68,13 @@ pub struct ResourceType {
     /// The form of the full ID, for a type that is imported by just the cloud-generated part
     /// (`id`).
     pub(super) generated_id: Option<Box<IdForm>>,
+    /// A form of the ID that is too loose to predict an identity from, and is only shown in hovers.
+    pub(super) shown_id: Option<Box<IdForm>>,
+    /// Whether the `id` attribute is never an identity, although it usually is for this provider.
+    pub(super) lacks_id: bool,
+    /// Whether the entry has nothing but `shown_id` or `lacks_id`, so that its silence about what a
+    /// recreated object loses means nothing.
+    pub(super) only_describes_id: bool,
     /// The ID that an `import` block takes, or the reason why the type must not be imported.
     pub import: Option<Arc<ImportRule>>,
     /// The placement parts that the type's own ID omits, although the IDs of its settings include
@@ -581,7 +588,7 @@ impl ResourceType {
             let values = template.evaluate(&|_| known(Some(id)), normalize);
             // A value with a placeholder would seem to differ from the same value written out.
             if let [Some(value)] = &values[..]
-                && (value == id || !has_placeholder(value))
+                && (value == id || !has_holes(value))
             {
                 attributes.others.insert(name, value);
             }

@@ -4,18 +4,19 @@
 //! account <account>, role ci, policy arn:aws:iam::aws:policy/ReadOnlyAccess
 //! ```
 //!
-//! The arguments come from the type's overlap rules. Like a [`ShownId`], the result is never
-//! compared or exported.
+//! The arguments come from the type's overlap rules. The result is never compared
+//! or exported.
 
+use gantrycd_language::eval::{PartialText, has_holes};
 use rustc_hash::FxHashSet;
 
 use crate::overlap::{OverlapRole, OverlapRule, OverlapType, is_hashed};
-use crate::shown_id::{ShownArguments, ShownId, name_placement};
+use crate::shown_id::{ShownArguments, name_placement};
 use crate::{PlacementPart, ProviderRules, RowAttributes, SENSITIVE};
 
 /// The named values that make up a resource's key. Never empty.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct ShownKey(pub Vec<(String, ShownId)>);
+pub struct ShownKey(pub Vec<(String, PartialText)>);
 
 impl ShownKey {
     /// Fills in a type's key. Where an argument is unknown, the `recorded` attributes may have its
@@ -29,14 +30,14 @@ impl ShownKey {
         let rule = find_key_rule(resource_type)?;
         let recorded = |path| {
             let text = recorded.filter(|it| !it.has_sensitive_name)?.text(path)?;
-            (text != SENSITIVE && !is_hashed(text)).then(|| ShownId::from(text.to_string()))
+            (text != SENSITIVE && !is_hashed(text)).then(|| PartialText::from(text.as_str()))
         };
         let mut paths: Vec<_> = rule.naming_arguments().collect();
         let mut seen = FxHashSet::default();
         paths.retain(|path| seen.insert(*path));
         let own = paths.into_iter().filter_map(|path| {
-            let configured = ShownId::from(arguments(path)?);
-            let value = recorded(path).filter(|_| !configured.is_complete());
+            let configured = arguments(path)?;
+            let value = recorded(path).filter(|_| has_holes(&configured));
             Some((name_argument(path), value.unwrap_or(configured)))
         });
         let own: Vec<_> = own.collect();
@@ -60,7 +61,7 @@ impl ShownKey {
     }
 
     pub fn is_complete(&self) -> bool {
-        self.0.iter().all(|(_, value)| value.is_complete())
+        self.0.iter().all(|(_, value)| !has_holes(value))
     }
 }
 

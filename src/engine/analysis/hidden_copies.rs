@@ -13,7 +13,7 @@
 //! have the queue too, the link isn't assumed.
 
 use gantrycd_claims::{Owners, Preference};
-use gantrycd_language::eval::TextPattern;
+use gantrycd_language::eval::PartialText;
 use gantrycd_plan::{LazyStack, Stacks};
 
 use crate::scopes::may_share_scope;
@@ -47,11 +47,11 @@ pub(crate) fn has_hidden_copy(
 pub(crate) fn may_declare_name(
     stack: &LazyStack,
     resource_type: &str,
-    name: &TextPattern,
+    name: &PartialText,
     is_compared: bool,
 ) -> bool {
     // A name that is fully known, from the code or from state, has already been compared.
-    let is_open = |own: &TextPattern| {
+    let is_open = |own: &PartialText| {
         !is_compared
             || name.as_whole_text().is_none()
             || own.as_whole_text().is_none() && stack.real_state().is_none()

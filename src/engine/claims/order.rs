@@ -19,7 +19,7 @@ use std::collections::BTreeSet;
 
 use arcstr::ArcStr;
 use gantrycd_identity::overlap::{OverlapKey, OverlapRole};
-use gantrycd_identity::placeholder::last_name;
+use gantrycd_identity::partial_id::last_name;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::{Action, LookupName, NewRead, OverlapUse, overlap_uses_of_row};
 

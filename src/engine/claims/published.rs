@@ -19,11 +19,11 @@ use arcstr::ArcStr;
 use gantrycd_identity::ProviderRules;
 use gantrycd_identity::naming::{hash_name, id_has_name};
 use gantrycd_identity::overlap::{OverlapKey, OverlapRole};
-use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_inputs::project::{RowId, StateAddress};
 use gantrycd_inputs::published::{
     IndexKey, IndexUsage, PublishedObject, PublishedOverlap, ReadBy, STATE_TYPE,
 };
+use gantrycd_language::eval::has_holes;
 use gantrycd_plan::OverlapUse;
 
 use crate::index::facts::{ObjectUse, StackFacts, UseRole};
@@ -131,7 +131,7 @@ impl StackFacts {
     /// after its next apply.
     pub fn index_subjects(&self) -> impl Iterator<Item = IndexSubject> {
         let objects = self.objects.unpack_all();
-        let objects = objects.filter(|it| it.timing.is_recorded() || !has_placeholder(&it.id));
+        let objects = objects.filter(|it| it.timing.is_recorded() || !has_holes(&it.id));
         let objects = objects.map(|it| IndexSubject::Object(it.key()));
         let overlaps = self.shared_overlap_uses().flat_map(|used| {
             counterparts(used)

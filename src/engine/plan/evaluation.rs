@@ -30,6 +30,7 @@ mod endpoint_objects;
 mod endpoints;
 mod equal_expressions;
 mod guesses;
+mod holes;
 mod ignored_removals;
 mod inspection;
 mod instance_lists;
@@ -38,14 +39,12 @@ mod lookups;
 mod manifests;
 mod map_keys;
 mod moved_blocks;
-mod named_parts;
 mod named_paths;
 mod nested_blocks;
 mod object_references;
 mod output_sources;
 mod own_names;
 mod parameters;
-mod patterns;
 mod placement;
 mod places;
 mod planned_object;
@@ -109,7 +108,6 @@ pub(super) use instance_lists::Instance;
 pub use instances::{BlockInstances, InstanceId, Repetition};
 pub(super) use instances::{InstancePaths, is_repeated};
 pub(super) use moved_blocks::Moves;
-pub(super) use named_parts::{spell_argument, spell_with};
 pub use named_paths::find_named_paths;
 pub(super) use object_references::LastingObjects;
 pub use output_sources::OutputSource;
@@ -163,22 +161,21 @@ pub struct Evaluation<'a> {
     /// `Some` while comparing the arguments that force replacement, which needs references to be
     /// resolved against the state.
     recorded_references: Option<Rc<RecordedReferences<'a>>>,
-    /// If set, the network addresses of clusters and servers evaluate to [opaque](Value::opaque)
+    /// If set, the network addresses of clusters and servers evaluate to [opaque](Value::is_opaque)
     /// strings instead of being unknown.
     followed_addresses: Option<AddressTime>,
-    /// Whether a data source lookup evaluates to a placeholder even if the stack has state, so that
+    /// Whether a data source lookup evaluates to a hole even if the stack has state, so that
     /// identical lookups in two stacks produce equal strings.
     shows_questions: bool,
     /// Whether to treat other stacks' outputs and parameters as unknown.
     hides_outputs: bool,
     /// Whether to treat all attributes of the stack's managed resources as unknown.
     hides_resources: bool,
-    /// If set, some unknown inputs are replaced with placeholders.
+    /// What to assume about the inputs that are unknown.
     guess: Option<Guess>,
     /// How many times an expression has read `each` or `count`. Derived evaluations share the
     /// counter.
     key_reads: Rc<Cell<usize>>,
-    symbol_patterns: patterns::SymbolPatterns,
     source_values: value_sources::SourceValues,
     instances: RefCell<IndexVec<InstanceId, ModuleInstance>>,
     /// The interned module instances, keyed by parent instance, module node and instance key.
@@ -251,7 +248,6 @@ impl<'a> Evaluation<'a> {
             hides_resources: false,
             guess: None,
             key_reads: Rc::default(),
-            symbol_patterns: RefCell::default(),
             source_values: RefCell::default(),
             single_instance: [Repetition::Single].into_iter().collect(),
             instances: RefCell::new(index_vec::index_vec![root]),

@@ -84,7 +84,6 @@ pub use search_index::{IndexedName, IndexedNameKind};
 pub use servers::RowServers;
 pub use stack::Stack;
 pub(super) use stack::StackPlan;
-pub(crate) use successor::SuccessorName;
 pub use successor::{Successor, Successors};
 pub(super) use successor::{may_be_named, removed_types};
 pub use tags::{ResolvedTagValue, SectionTags, Tag, UnrecognizedKey};

@@ -5,7 +5,7 @@
 //! wildcards and objects owned by AWS itself. It also rejects ARNs without an account, except for
 //! kinds that never include one, such as `arn:aws:s3:::logs`.
 
-use crate::placeholder::is_placeholder;
+use gantrycd_language::eval::is_hole;
 
 /// The fields of an ARN: `arn:PARTITION:SERVICE:REGION:ACCOUNT:RESOURCE`. The guarantees on the
 /// fields hold after [`Self::parse`], but not after [`Self::split`].
@@ -64,7 +64,7 @@ impl<'a> Arn<'a> {
             return Err("its service is invalid");
         }
         let is_region = region_prefix(region).is_some_and(|it| region_prefixes.contains(&it));
-        if !region.is_empty() && !is_region && !is_placeholder(region) {
+        if !region.is_empty() && !is_region && !is_hole(region) {
             return Err("its region is not in its partition");
         }
         if resource.is_empty() {
@@ -78,7 +78,7 @@ impl<'a> Arn<'a> {
                 Err("it has no account ID, so it may not be unique")
             };
         }
-        if is_placeholder(account) {
+        if is_hole(account) {
             return Ok(arn);
         }
         if account.bytes().any(|b| b.is_ascii_alphabetic()) {

@@ -5,8 +5,9 @@
 //! The *placement* is where a provider configuration puts its objects. For Azure, that is the
 //! subscription (`subscription_id`) and the cloud (`environment`).
 
+use gantrycd_language::eval::is_hole;
+
 use crate::behavior::PlacementLookup;
-use crate::placeholder::is_placeholder;
 use crate::{
     ArgumentLookup, PlacementPart, ProviderBehavior, ResourceType, RowAttributes, StateRow,
 };
@@ -52,6 +53,6 @@ impl ProviderBehavior for AzureBehavior {
     fn recorded_placement<'a>(&self, row: &'a StateRow, part: PlacementPart) -> Option<&'a str> {
         let read = || ResourceType::find(&row.address.resource_type).placement_in_id(row, part);
         let subscription = (part == PlacementPart::Account).then(read)?;
-        subscription.filter(|it| !is_placeholder(it))
+        subscription.filter(|it| !is_hole(it))
     }
 }

@@ -5,9 +5,10 @@
 //! secrets and certificates. Both are lowercased and stripped of trailing slashes before they are
 //! compared.
 
+use gantrycd_language::eval::Hole;
+
 use super::PREFIX;
 use crate::mention::{IdRules, NormalId};
-use crate::placeholder::ANY_ACCOUNT;
 
 pub(super) const ID_RULES: IdRules = IdRules {
     normalize: |text| {
@@ -28,7 +29,7 @@ fn find_resource_id(text: &str) -> Option<&str> {
             && (path[..GUID_LENGTH].iter()).all(|byte| byte.is_ascii_hexdigit() || *byte == b'-')
     };
     let is_id = prefix.eq_ignore_ascii_case(PREFIX.as_bytes())
-        && (has_guid() || path.starts_with(ANY_ACCOUNT.as_bytes()));
+        && (has_guid() || path.starts_with(Hole::SCOPE.as_str().as_bytes()));
     is_id.then_some(text)
 }
 

@@ -8,6 +8,7 @@
 use std::sync::Arc;
 
 use arcstr::ArcStr;
+use gantrycd_language::eval::{HoleKind, has_hole_of};
 
 use crate::{
     ConsultedSection, Declaration, IdOrigin, Identity, IdentityResult, IdentityRule, NoIdentity,
@@ -78,7 +79,10 @@ pub(crate) fn check_literal(text: &str) -> Result<(), &'static str> {
     if text.trim() != text || text.contains(char::is_control) {
         return Err("it has leading or trailing whitespace, or contains a control character");
     }
-    if text.contains(['*', '?', '{', '}', '<', '>']) || text.contains("...") {
+    if text.contains(['*', '?', '{', '}', '<', '>'])
+        || text.contains("...")
+        || has_hole_of(HoleKind::Lookup, text)
+    {
         return Err("it contains a wildcard or a placeholder");
     }
     Ok(())

@@ -5,8 +5,9 @@
 //! zone. Most Google resources can override these, so a resource instance in the state reveals its
 //! own project, but not necessarily the provider's.
 
+use gantrycd_language::eval::{has_holes, is_hole};
+
 use crate::behavior::PlacementLookup;
-use crate::placeholder::{has_placeholder, is_placeholder};
 use crate::{
     ArgumentLookup, EndpointRules, PlacementPart, ProviderBehavior, ResourceType, RowAttributes,
     StateRow,
@@ -28,7 +29,7 @@ impl ProviderBehavior for GoogleBehavior {
         let is_certain = match resource_type {
             BUCKET => id.rsplit('/').next().is_some_and(is_bucket_name),
             // Require a project ID, because some services replace a project number with the ID.
-            _ => (id.split('/').nth(1)).is_some_and(|it| is_project_id(it) || is_placeholder(it)),
+            _ => (id.split('/').nth(1)).is_some_and(|it| is_project_id(it) || is_hole(it)),
         };
         (is_certain && check_id(resource_type, &id).is_ok()).then(|| known.attributes_with_id(&id))
     }
@@ -99,5 +100,5 @@ fn read_region(text: &str) -> Option<&str> {
 /// Google rejects other names, such as a template's unfilled variables.
 fn is_bucket_name(name: &str) -> bool {
     let is_allowed = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' | b'.');
-    name.len() >= 3 && name.bytes().all(is_allowed) || has_placeholder(name)
+    name.len() >= 3 && name.bytes().all(is_allowed) || has_holes(name)
 }

@@ -5,6 +5,8 @@
 //! normalized to the path, so
 //! `https://www.googleapis.com/compute/v1/projects/shop-prod/global/networks/main` becomes `projects/shop-prod/global/networks/main`.
 
+use gantrycd_language::eval::{Hole, has_holes, list_holes};
+
 use super::{is_google, is_number, is_project_id};
 use crate::mention::{IdRules, NormalId};
 
@@ -55,6 +57,7 @@ pub(crate) fn find_id_in_link(text: &str) -> Option<&str> {
 
 fn normalize_path(path: &str) -> Option<NormalId<'_>> {
     let scope = path.split('/').nth(1)?;
-    let is_project = path.starts_with("projects/") && is_project_id(scope);
+    let has_inputs = has_holes(scope) && list_holes(scope).all(Hole::is_input);
+    let is_project = path.starts_with("projects/") && (is_project_id(scope) || has_inputs);
     (is_project || is_number(scope) || path.starts_with(BUCKETS)).then(|| NormalId::new(path))
 }

@@ -7,9 +7,11 @@
 
 use std::sync::LazyLock;
 
+use gantrycd_language::eval::Hole;
 use regex::Regex;
 use serde::Deserialize;
 
+use super::plain_name::is_spelled_with;
 use super::{IdHash, MentionKind, NameShape};
 
 /// Longer strings are assumed to be scripts or documents.
@@ -141,18 +143,19 @@ pub fn is_ignored_start(text: &str) -> bool {
     FORMS.ignored_starts.contains(&text)
 }
 
-/// Replaces the AWS account in each ARN and ECR hostname in `text` with `account`, including a `*`
+/// Replaces the AWS account in each ARN and ECR hostname in `text` with a hole, including a `*`
 /// in an ARN's account field. Returns `None` if the string contains neither `arn:` nor `.dkr.`.
-pub fn replace_accounts(text: &str, account: &str) -> Option<String> {
+pub fn replace_accounts(text: &str) -> Option<String> {
     static ACCOUNTS: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(
-            r"(arn:[a-z-]+:[a-z0-9-]+:[a-z0-9-]*:)(?:[0-9]{12}|\*)(:)|(?-u:\b)[0-9]{12}(\.dkr\.)",
+            r"(arn:[a-z-]+:[a-z0-9-]+:[^:\s]*:)(?:[0-9]{12}|\*)(:)|(?-u:\b)[0-9]{12}(\.dkr\.)",
         )
         .expect("the pattern is valid")
     });
     if !text.contains("arn:") && !text.contains(".dkr.") {
         return None;
     }
+    let account = Hole::SCOPE.as_str();
     Some(
         ACCOUNTS
             .replace_all(text, format!("${{1}}{account}${{2}}${{3}}"))
@@ -170,7 +173,7 @@ fn is_guid(text: &str) -> bool {
 
 fn is_plain_name(text: &str) -> bool {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._@/".contains(&byte);
-    !text.is_empty() && text.bytes().all(is_plain)
+    !text.is_empty() && is_spelled_with(text, is_plain)
 }
 
 fn find_host(text: &str) -> Option<Name> {

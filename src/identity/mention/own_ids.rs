@@ -10,7 +10,7 @@ use serde::Deserialize;
 use smallvec::SmallVec;
 
 use crate::overlap::OverlapType;
-use crate::placeholder::last_name;
+use crate::partial_id::last_name;
 use crate::{Address, Mode, ProviderRules, ResourceType, RowAttributes, StateRow};
 
 use super::IdHash;

@@ -59,15 +59,15 @@ pub enum NameForm {
     Guessed(GuessedName),
 }
 
-/// Describes a name that was evaluated with placeholders for its unknown inputs, such as
+/// Describes a name that has holes for its unknown inputs, such as
 /// `"shop-${var.env}"`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct GuessedName {
     pub guess: Guess,
-    /// A hash of which placeholders the name contains. Two guessed names with different inputs may
+    /// A hash of which holes the name contains. Two guessed names with different inputs may
     /// be equal in reality, even though their hashes differ.
     pub inputs: WordHash,
-    /// Whether the text around the placeholders is more than a common word.
+    /// Whether the text around the holes is more than a common word.
     pub has_distinctive_text: bool,
 }
 
@@ -110,7 +110,7 @@ impl NameForm {
         }
     }
 
-    /// Whether the name contains a placeholder for an unknown variable.
+    /// Whether the name contains a hole for an unknown variable.
     pub fn has_unknown_inputs(self) -> bool {
         matches!(self, Self::Guessed(name) if name.inputs != WordHash::new(""))
     }

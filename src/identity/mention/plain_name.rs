@@ -9,6 +9,7 @@ use std::net::Ipv4Addr;
 
 use compact_str::CompactString;
 use gantrycd_base::text::secrets::is_switch;
+use gantrycd_language::eval::{Part, has_holes, list_holes, split_holes};
 use serde::{Deserialize, Serialize};
 
 use super::IdHash;
@@ -94,10 +95,26 @@ pub(super) fn is_address(text: &str) -> bool {
         && normalize(text).is_some_and(|name| is_host(name) || name.parse::<Ipv4Addr>().is_ok())
 }
 
+/// Whether a string consists of allowed bytes, apart from holes for inputs. Such a hole is hashed like
+/// text, so two names are equal if they are built from the same inputs in the same way.
+pub(crate) fn is_spelled_with(text: &str, is_allowed: impl Fn(u8) -> bool + Copy) -> bool {
+    text.bytes().all(is_allowed)
+        || has_holes(text)
+            && split_holes(text).all(|part| match part {
+                Part::Text(text) => text.bytes().all(is_allowed),
+                Part::Hole(hole) => hole.is_input(),
+            })
+}
+
+fn text_length(text: &str) -> usize {
+    text.len() - list_holes(text).map(|it| it.as_str().len()).sum::<usize>()
+}
+
 fn normalize(text: &str) -> Option<&str> {
     let is_allowed =
         |byte: u8| matches!(byte, b'a'..=b'z' | b'A'..=b'Z' | b'+'..=b':' | b'_' | b'|' | b'"');
-    if !(2..=MAX_LENGTH).contains(&text.len()) || !text.bytes().all(is_allowed) {
+    let is_too_long = text.len() > MAX_LENGTH && text_length(text) > MAX_LENGTH;
+    if text.len() < 2 || is_too_long || !is_spelled_with(text, is_allowed) {
         return None;
     }
     let mut name = text.trim_suffix("/32");
@@ -135,6 +152,9 @@ fn find_shape(name: &str) -> Option<NameShape> {
             b'0'..=b'9' => has_digit = true,
             _ => has_separator = true,
         }
+    }
+    if has_holes(name) {
+        return Some(NameShape::Compound);
     }
     if (has_lower || has_upper) && has_digit && has_random_part(name) {
         return Some(NameShape::Random);

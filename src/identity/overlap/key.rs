@@ -10,13 +10,14 @@ use std::borrow::Cow;
 use std::fmt::Write as _;
 use std::hash::Hasher as _;
 
+use gantrycd_language::eval::{HoleKind, has_hole_of};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use siphasher::sip::SipHasher13;
 use smallvec::SmallVec;
 
 use crate::google::ids::find_id_in_link;
-use crate::placeholder::{has_lookup_placeholder, readable_id};
+use crate::partial_id::readable_id;
 use crate::template::{NormalForm, ValueTemplate, normalize};
 use crate::{IdHash, PlacementPart, Realm, RowAttributes, SENSITIVE};
 
@@ -318,7 +319,7 @@ fn describe_input(input: KeyInput, forms: &[NormalForm], source: KeySource) -> O
     };
     let value = source(input).into_iter().next()??;
     let is_shown = !is_hashed(&value)
-        && !has_lookup_placeholder(&value)
+        && !has_hole_of(HoleKind::Lookup, &value)
         && !is_personal(&value, forms)
         && !normalize(value.clone(), forms).is_empty();
     is_shown.then(|| format!("{name} {:?}", readable_id(&value)))
@@ -362,7 +363,7 @@ fn hash_value(text: &str) -> String {
 /// unknown. A list removes the entries that differ from its own, and a placeholder can't prove a
 /// difference.
 fn entry_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
-    if has_lookup_placeholder(&text) {
+    if has_hole_of(HoleKind::Lookup, &text) {
         return SmallVec::from([None]);
     }
     key_value(text, forms)

@@ -177,7 +177,7 @@ impl RowContext {
         if let Some(line) = ID_FORMS.for_type(name).and_then(|it| it.parse(name)) {
             facts.add_generated_form(*line);
         }
-        facts.is_listed = name != "*";
+        facts.is_listed = name != "*" && !facts.only_describes_id;
         facts.complete(self.provider, self.general);
         let mut rules = take(&mut facts.overlaps);
         // A rule for address ranges gets a second rule for the enclosing ranges, so that a range

@@ -216,7 +216,7 @@ impl GithubRepository {
                     previous: None,
                 })),
                 is_computed: false,
-                composition: None,
+                pieces: None,
                 unconverted: None,
             },
             _ => ValueOrigin {
@@ -227,7 +227,7 @@ impl GithubRepository {
                     .source()
                     .slice(input.text.span)
                     != text,
-                composition: None,
+                pieces: None,
                 unconverted: None,
             },
         };

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use gantrycd_identity::ProviderRules;
-use gantrycd_identity::placeholder::placeholder;
+use gantrycd_language::eval::HoleKind;
 use serde::{Deserialize, Serialize};
 
 use super::Settings;
@@ -140,7 +140,7 @@ impl StackScopes {
     pub fn is_assumed_in(&self, id: &str) -> bool {
         let mut values = self.assumed().flat_map(|setting| &setting.value);
         values.any(|value| {
-            let label = placeholder(value);
+            let label = HoleKind::Label.hole(value);
             id.split([':', '/'])
                 .any(|part| part == label || part.eq_ignore_ascii_case(value))
         })

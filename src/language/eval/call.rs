@@ -17,8 +17,7 @@ use super::convert::{EvalError, EvalResult, convert};
 use super::decoded_texts::{self, shared_source};
 use super::evaluate::{Evaluator, Frame};
 use super::functions::{self, Function};
-use super::known_parts::TEXT_FUNCTIONS;
-use super::opaque::{join_peers, needs_opaque_content};
+use super::opaque::{join_peers, reads_holes};
 use super::types::Type;
 use super::value::{Marks, Value, ValueData};
 use crate::syntax::{Call, Expression, ExpressionKind};
@@ -55,9 +54,12 @@ impl Evaluator<'_> {
         let Some(arguments) = self.eval_arguments(call, frame)? else {
             return Ok(self.unsupported());
         };
+        if reads_holes(name, &arguments) {
+            return Ok(self.fill_origins(self.call_with_holes(name, function, &arguments), span));
+        }
         let apply = |arguments| self.call_function(name, function, arguments, span);
-        let is_explained = self.scope.is_inspection()
-            || TEXT_FUNCTIONS.contains(&name) && !arguments.iter().all(Value::is_wholly_known);
+        let is_explained =
+            self.scope.is_inspection() || !arguments.iter().all(Value::is_wholly_known);
         let inspected = is_explained.then(|| arguments.clone());
         let result = match find_cacheable_decode(call, &arguments) {
             Some((name, text)) => {
@@ -80,18 +82,7 @@ impl Evaluator<'_> {
         arguments: Vec<Value>,
         span: Span,
     ) -> EvalResult {
-        if needs_opaque_content(name, &arguments) {
-            return Ok(self.unsupported());
-        }
         let result = join_peers(name, self.apply_function(function, arguments)?);
-        // Locations inside a template file are useless to callers, so keep the known parts of the
-        // string but attribute them to the call.
-        if name == "templatefile"
-            && result.pieces().is_none()
-            && let Some(pattern) = result.pattern()
-        {
-            return Ok(self.add_pattern(result, pattern, false, span));
-        }
         Ok(self.fill_origins(result, span))
     }
 
@@ -149,7 +140,11 @@ impl Evaluator<'_> {
     /// Checks and converts the arguments according to the function's parameters, and then runs it.
     /// Marks such as "sensitive" are moved from the arguments to the result, unless a parameter
     /// handles them itself.
-    fn apply_function(&self, function: &Function, mut arguments: Vec<Value>) -> EvalResult {
+    pub(super) fn apply_function(
+        &self,
+        function: &Function,
+        mut arguments: Vec<Value>,
+    ) -> EvalResult {
         let required = function.parameters.len();
         if arguments.len() < required || arguments.len() > required && function.rest.is_none() {
             return Err(EvalError);

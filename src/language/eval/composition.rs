@@ -1,12 +1,10 @@
 //! Records which pieces a template's result was assembled from.
 //!
 //! Terragrunt generates Terraform code from templates. Keeping the pieces lets us report a finding
-//! in that code at the place where someone wrote it. It also means that a single unknown
-//! interpolation doesn't make the rest of the string unknown.
+//! in that code at the place where someone wrote it.
 
 use std::sync::Arc;
 
-use super::text_pattern::{GAP, TextPattern};
 use super::value::{Location, Value, ValueData};
 use crate::syntax::{Template, TemplatePart};
 
@@ -14,26 +12,9 @@ use crate::syntax::{Template, TemplatePart};
 /// Each nested condition can double the count.
 const MAX_BRANCH_PIECES: usize = 500;
 
-/// How a computed string was put together.
-#[derive(PartialEq, Debug)]
-pub enum Composition {
-    /// The string's pieces in order, with nested templates flattened.
-    Pieces(Vec<TextPiece>),
-    /// The known parts of an unknown string, for cases where their locations aren't needed.
-    Pattern {
-        pattern: TextPattern,
-        /// Whether sensitive parts have also been replaced by gaps, which makes the pattern safe to
-        /// show.
-        omits_secrets: bool,
-    },
-}
-
 impl Value {
     pub(super) fn pieces(&self) -> Option<&[TextPiece]> {
-        match self.origin.as_ref()?.composition.as_deref()? {
-            Composition::Pieces(pieces) => Some(pieces),
-            Composition::Pattern { .. } => None,
-        }
+        self.origin.as_ref()?.pieces.as_deref().map(Vec::as_slice)
     }
 }
 
@@ -107,16 +88,6 @@ impl TextPiece {
             _ => PieceText::UnknownValue,
         };
         vec![Self::new(text, location.clone())]
-    }
-
-    pub(super) fn from_pattern(pattern: &TextPattern, location: &Location) -> Vec<Self> {
-        let parts = pattern.as_str().split(GAP);
-        let texts =
-            parts.flat_map(|part| [PieceText::UnknownValue, PieceText::Literal(part.into())]);
-        let pieces = texts.skip(1).map(|text| Self::new(text, location.clone()));
-        pieces
-            .filter(|piece| piece.known_text() != Some(""))
-            .collect()
     }
 
     pub(super) fn new(text: PieceText, location: Location) -> Self {

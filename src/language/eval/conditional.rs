@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use gantrycd_base::text::Span;
 
-use super::composition::{Branches, Composition, PieceText, TextPiece, has_branches};
+use super::composition::{Branches, PieceText, TextPiece, has_branches};
 use super::convert::{EvalError, EvalResult, convert, to_bool, with_unknown_type};
 use super::evaluate::{Evaluator, Frame};
 use super::types::Type;
@@ -108,7 +108,8 @@ impl Evaluator<'_> {
                 self.note_possible_error();
                 let value = match (&then.result, &otherwise.result) {
                     (Ok(then), Ok(otherwise)) => {
-                        let common = common_value(then, otherwise, ty);
+                        let common = common_value(then, otherwise, ty).with_marks(marks);
+                        let common = common.derived_from("?", &[&predicate, then, otherwise]);
                         self.keep_branches(common, parts, [then, otherwise])
                     }
                     _ => Value::unknown_of(ty),
@@ -147,7 +148,7 @@ impl Evaluator<'_> {
             ..TextPiece::new(PieceText::UnknownValue, location.clone())
         }];
         result.with_origin(ValueOrigin {
-            composition: Some(Arc::new(Composition::Pieces(pieces))),
+            pieces: Some(pieces.into()),
             ..ValueOrigin::computed(location)
         })
     }

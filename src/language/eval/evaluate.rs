@@ -235,7 +235,8 @@ impl Evaluator<'_> {
             self.note_possible_error();
             self.scope.report_limit(limit, expression.span);
         }
-        result.unwrap_or_else(|| Ok(self.unsupported()))
+        let value = result.unwrap_or_else(|| Ok(self.unsupported()))?;
+        Ok(self.name_holes(value, expression))
     }
 
     /// Evaluates an expression according to its kind. The arms delegate to other functions to keep

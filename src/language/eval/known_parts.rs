@@ -1,182 +1,185 @@
-//! Preserves the known parts of a string that is unknown as a whole.
+//! Keeps track of what is known about a value that is unknown as a whole.
 //!
-//! For example, an unknown image name makes a container definition's entire `jsonencode` result
-//! unknown, but the JSON may still mention a table that another stack manages. We keep such
-//! fragments as a *pattern*: known text with gaps for the unknown parts. The pattern is stored in
-//! the value's origin, so it passes through locals, inputs and outputs.
+//! Every unknown value carries a [`PartialText`]. For `var.env` that is a single hole, and for
+//! `"logs-${var.env}"` it is text followed by that hole. It passes through locals, inputs and outputs
+//! with the value, so nothing has to follow references again to find it.
+//!
+//! Templates and a few functions keep the text around their holes. Any other operation on holes
+//! yields a new one, which is equal wherever the same operation is applied to the same operands. What
+//! is left is named by the [`Scope`](super::Scope), after the code that produces it.
 
+use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use gantrycd_base::text::Span;
+use rustc_hash::FxHasher;
 
-use super::composition::Composition;
 use super::evaluate::Evaluator;
-use super::functions::json::{encode, quote};
-use super::text_pattern::{GAP, MAX_LENGTH, TextPattern};
-use super::value::{Value, ValueData, ValueOrigin};
+use super::hole::{Hole, HoleKind};
+use super::partial_text::PartialText;
+use super::types::Type;
+use super::value::{Value, ValueData};
+use crate::syntax::{Expression, ExpressionKind};
 
-/// The functions whose results retain the known parts of their arguments. Others, such as
-/// `replace`, could alter those parts.
-pub(super) const TEXT_FUNCTIONS: [&str; 4] = ["format", "join", "jsonencode", "lower"];
+/// The maximum number of nested values in an operand from which a hole is derived.
+const MAX_OPERAND_SIZE: usize = 64;
 
-impl ValueOrigin {
-    /// Returns the known parts of the string. Only call this on the origin of an unknown value.
-    pub fn pattern(&self) -> Option<TextPattern> {
-        match self.composition.as_deref()? {
-            Composition::Pattern { pattern, .. } => Some(pattern.clone()),
-            Composition::Pieces(pieces) => {
-                let mut pattern = TextPattern::default();
-                for piece in pieces {
-                    pattern.append(
-                        &piece
-                            .known_text()
-                            .map_or_else(TextPattern::unknown, Into::into),
-                    );
-                }
-                Some(pattern)
-            }
+/// The number of sources after which a derived hole is only named after the first.
+const MAX_SOURCES: usize = 2;
+
+const SOURCE_SEPARATOR: &str = ", ";
+const MORE_SOURCES: &str = "…";
+
+/// The text of an unknown or sensitive value, with a hole for each part that can't be shown.
+#[derive(PartialEq, Hash, Debug)]
+pub struct KnownParts {
+    text: PartialText,
+    /// Whether the value is only sensitive because of what is behind the holes. Otherwise, it was
+    /// marked afterwards, and `text` may be the secret.
+    omits_secrets: bool,
+}
+
+impl Value {
+    /// Attaches `text`, which must contain no secret. Marks have to be added first.
+    pub fn with_known_parts(mut self, text: PartialText) -> Self {
+        let omits_secrets = self.is_sensitive();
+        self.known_parts = Some(Arc::new(KnownParts {
+            text,
+            omits_secrets,
+        }));
+        self
+    }
+
+    /// Returns the text around the holes of an unknown value, even if it was later marked as
+    /// sensitive. Returns `None` if there is no such text.
+    pub fn known_parts(&self) -> Option<&PartialText> {
+        let parts = self.known_parts.as_ref().filter(|_| !self.is_known())?;
+        Some(&parts.text).filter(|it| it.has_text())
+    }
+
+    /// Returns the value as a string, with a hole for each part that is unknown or sensitive.
+    pub fn to_partial_text(&self) -> PartialText {
+        match (self.to_visible_text(), &self.known_parts) {
+            (Some(text), _) => PartialText::from(&*text),
+            (_, Some(parts)) if parts.omits_secrets || !self.is_sensitive() => parts.text.clone(),
+            _ => PartialText::unknown(),
+        }
+    }
+
+    /// Makes an unknown result a hole that is derived from an operation and its operands.
+    pub(super) fn derived_from(mut self, operation: impl Hash, operands: &[&Value]) -> Self {
+        if !matches!(self.data, ValueData::Unknown(_)) {
+            return self;
+        }
+        self.known_parts = None;
+        match derive_hole(operation, operands) {
+            Some(hole) => self.with_known_parts(hole),
+            None => self,
         }
     }
 }
 
-impl Value {
-    /// Returns the known parts of an unknown string, or `None` if the value is known or has no
-    /// recorded parts.
-    pub fn pattern(&self) -> Option<TextPattern> {
-        match self.data {
-            ValueData::Unknown(_) => self.origin.as_ref()?.pattern(),
-            _ => None,
+/// Whether one of the values that a hole is named after may be `reference`.
+pub fn may_come_from(hole: Hole, reference: &str) -> bool {
+    (hole.name().split(SOURCE_SEPARATOR)).any(|it| it.starts_with(reference) || it == MORE_SOURCES)
+}
+
+/// Returns the hole for the result of an operation. Returns `None` unless the operands contain holes,
+/// and everything else in them is known and visible.
+pub(super) fn derive_hole(operation: impl Hash, operands: &[&Value]) -> Option<PartialText> {
+    let mut derivation = Derivation::default();
+    operation.hash(&mut derivation.hasher);
+    for operand in operands {
+        (operand.contents().values <= MAX_OPERAND_SIZE).then(|| derivation.add(operand))??;
+    }
+    let mut sources = derivation.sources;
+    if sources.len() > MAX_SOURCES {
+        sources.splice(1.., [MORE_SOURCES.to_owned()]);
+    }
+    let name = sources.join(SOURCE_SEPARATOR);
+    let kind = derivation.kind?.min(HoleKind::Other);
+    Some(kind.distinct_hole(&name, derivation.hasher.finish()).into())
+}
+
+#[derive(Default)]
+struct Derivation {
+    hasher: FxHasher,
+    /// The least comparable kind among the holes so far.
+    kind: Option<HoleKind>,
+    sources: Vec<String>,
+}
+
+impl Derivation {
+    fn add(&mut self, value: &Value) -> Option<()> {
+        match &value.data {
+            ValueData::Partial(_) => return None,
+            ValueData::Null(_) => {}
+            _ if value.is_primitive() || !value.is_known() || value.is_sensitive() => {
+                self.add_text(&value.to_partial_text())?
+            }
+            _ => {
+                value.child_count().hash(&mut self.hasher);
+                for entry in value.entries() {
+                    entry.key.hash(&mut self.hasher);
+                }
+                value.children().try_for_each(|it| self.add(it))?;
+            }
         }
+        self.hasher.write_u8(0);
+        Some(())
     }
 
-    /// Like [`Self::pattern`], but returns `None` if the known parts may contain a secret.
-    pub fn visible_pattern(&self) -> Option<TextPattern> {
-        match self.origin.as_ref()?.composition.as_deref()? {
-            Composition::Pattern {
-                omits_secrets: true,
-                ..
-            } => self.pattern(),
-            _ if self.is_sensitive() => None,
-            _ => self.pattern(),
+    fn add_text(&mut self, text: &PartialText) -> Option<()> {
+        text.hash(&mut self.hasher);
+        for hole in text.holes() {
+            self.kind = self.kind.max(Some(hole.kind()?));
+            for source in hole.name().split(SOURCE_SEPARATOR) {
+                if self.sources.iter().all(|it| it != source) {
+                    self.sources.push(source.to_owned());
+                }
+            }
         }
-    }
-
-    /// Returns the pattern that this value contributes when it is embedded in another string.
-    /// Secrets become gaps.
-    pub fn to_pattern(&self) -> TextPattern {
-        match self.to_visible_text() {
-            Some(text) => TextPattern::from(&*text),
-            None => self.visible_pattern().unwrap_or_else(TextPattern::unknown),
-        }
+        Some(())
     }
 }
 
 impl Evaluator<'_> {
-    /// Attaches `pattern` to an unknown value, with the expression at `span` as its origin. A
-    /// pattern that is too long is dropped.
-    pub(super) fn add_pattern(
-        &self,
-        value: Value,
-        pattern: TextPattern,
-        omits_secrets: bool,
-        span: Span,
-    ) -> Value {
-        if pattern.as_str().len() > MAX_LENGTH {
+    /// Names the anonymous holes in the value of `expression` after that expression. Where inputs are
+    /// opaque, so is a string that needs nothing else.
+    pub(super) fn name_holes(&self, value: Value, expression: &Expression) -> Value {
+        if value.data == ValueData::Unknown(Type::Text)
+            && self.scope.has_opaque_inputs()
+            && let Some(parts) = &value.known_parts
+            && parts.text.only_needs_inputs()
+        {
+            return value.with_data(Value::text(&parts.text).data);
+        }
+        // A secret that will be shown is only known by its name, unless it is put together here.
+        let is_secret = value.is_sensitive() && !value.is_collection();
+        let is_hidden = is_secret
+            && self.scope.is_inspection()
+            && !matches!(expression.kind, ExpressionKind::Template(_));
+        if !is_secret && !matches!(value.data, ValueData::Unknown(_)) {
             return value;
         }
-        value.with_origin(ValueOrigin {
-            composition: Some(Arc::new(Composition::Pattern {
-                pattern,
-                omits_secrets,
-            })),
-            ..ValueOrigin::computed(self.location(span))
-        })
-    }
-}
-
-/// Computes the known parts of the result of a call to one of the [`TEXT_FUNCTIONS`].
-pub(super) fn find_call_pattern(name: &str, arguments: &[Value]) -> Option<TextPattern> {
-    let mut pattern = TextPattern::default();
-    match (name, arguments) {
-        ("format", [format, values @ ..]) => {
-            append_format(&format.to_visible_text()?, values, &mut pattern)?
-        }
-        // Sets are excluded because their order depends on their unknown elements.
-        ("join", [separator, list])
-            if matches!(list.data, ValueData::Tuple(_) | ValueData::List(..))
-                && !list.is_sensitive() =>
-        {
-            for part in list
-                .elements()
-                .iter()
-                .flat_map(|it| [separator, it])
-                .skip(1)
-            {
-                pattern.append(&part.to_pattern());
+        let text = match &value.known_parts {
+            Some(parts) if !is_hidden => {
+                if !parts.text.contains(Hole::ANONYMOUS.as_str()) {
+                    return value;
+                }
+                value.to_partial_text()
             }
+            _ => PartialText::unknown(),
+        };
+        let Some(name) = self.scope.name_hole(expression, value.is_known()) else {
+            return value;
+        };
+        if &*text == Hole::ANONYMOUS.as_str() {
+            return value.with_known_parts(name.into());
         }
-        ("jsonencode", [document]) => {
-            let mut json = String::new();
-            encode_known_parts(document, &mut json);
-            pattern.push_text(&json);
-        }
-        ("lower", [text]) => {
-            pattern = text.to_pattern();
-            pattern.make_lowercase();
-        }
-        _ => return None,
-    }
-    Some(pattern)
-}
-
-fn append_format(mut format: &str, mut values: &[Value], pattern: &mut TextPattern) -> Option<()> {
-    while let Some((before, rest)) = format.split_once('%') {
-        pattern.push_text(before);
-        let (verb, after) =
-            rest.split_at(rest.find(|it: char| it.is_ascii_alphabetic() || it == '%')? + 1);
-        format = after;
-        if verb == "%" {
-            pattern.push_text("%");
-            continue;
-        }
-        if verb.contains('[') {
-            // An explicit index such as `%[2]s` also changes which arguments the later verbs use,
-            // so treat them all as gaps.
-            values = &[];
-        }
-        match (verb, values.split_off_first()) {
-            ("s" | "v", Some(value)) => pattern.append(&value.to_pattern()),
-            ("d", Some(value)) if value.as_text().is_none() && value.is_known() => {
-                pattern.append(&value.to_pattern())
-            }
-            _ => pattern.push_gap(),
-        }
-    }
-    pattern.push_text(format);
-    Some(())
-}
-
-fn encode_known_parts(value: &Value, json: &mut String) {
-    let separator = |position| if position == 0 { "" } else { "," };
-    match &value.data {
-        _ if json.len() > MAX_LENGTH => {}
-        _ if value.is_sensitive() => json.push(GAP),
-        ValueData::Tuple(_) | ValueData::List(..) | ValueData::Set(..) => {
-            json.push('[');
-            for (position, element) in value.elements().iter().enumerate() {
-                json.push_str(separator(position));
-                encode_known_parts(element, json);
-            }
-            json.push(']');
-        }
-        ValueData::Map(..) | ValueData::Object(_) | ValueData::Partial(_) => {
-            json.push('{');
-            for (position, entry) in value.entries().iter().enumerate() {
-                json.extend([separator(position), &quote(&entry.key), ":"]);
-                encode_known_parts(&entry.value, json);
-            }
-            json.push('}');
-        }
-        _ => json.push_str(&encode(value).unwrap_or_else(|| quote(value.to_pattern().as_str()))),
+        let mut positions = 0..;
+        value.with_known_parts(text.map_holes(|hole| match hole {
+            Hole::ANONYMOUS => Hole(&name).derive(positions.next()),
+            _ => hole.as_str().to_owned(),
+        }))
     }
 }

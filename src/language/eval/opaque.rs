@@ -1,23 +1,18 @@
-//! Opaque strings: traceable placeholders for strings whose content isn't known.
+//! Opaque strings: strings with [holes](super::Hole) that are treated as known.
 //!
-//! An ordinary unknown value doesn't say what it stands for. An opaque string embeds a name between
-//! two marker characters, so it survives interpolation, and the caller can tell which arguments it
-//! ends up in. The planner uses this to follow `aws_vpc.main.id` through locals and modules, for
-//! example.
-//!
-//! An opaque string is known to be neither null nor empty. Operations that depend on its content
-//! return an unknown value.
+//! An unknown value may turn out to be null or empty, so it makes a call such as `compact` unknown as
+//! a whole. An opaque string is known to be neither, and passes through collections and conditions
+//! like any other. The planner uses this to follow `aws_vpc.main.id` through locals and modules, and to
+//! find the names that an unset variable ends up in. Operations that depend on its content yield
+//! another hole.
 
 use std::collections::BTreeSet;
 
 use super::Value;
+use super::hole::{HoleKind, has_holes, list_holes};
 
-/// Delimits the name inside an opaque string. This is a Unicode noncharacter, reserved for internal
-/// use by programs.
-const MARK: char = '\u{FDD0}';
-
-/// Separates an opaque string's own name from the names of its [peers](Value::opaque_peers).
-const PEER: char = '\u{FDD1}';
+/// Separates a traced hole's own name from the names of its [peers](Traced::peers).
+const PEER: &str = "\n";
 
 /// Functions for which Terraform returns a completely unknown result if any list element is
 /// unknown.
@@ -36,79 +31,89 @@ const WHOLE_LIST_FUNCTIONS: [&str; 9] = [
 /// Functions that pass a string through without depending on its content.
 const PASSING_FUNCTIONS: [&str; 6] = [
     "coalesce",
-    "format",
+    "formatlist",
     "lookup",
     "nonsensitive",
     "sensitive",
     "tostring",
 ];
 
+/// Functions that only read the text around an input, assuming that the input is a plain name.
+const FRAMING_FUNCTIONS: [&str; 6] = [
+    "chomp",
+    "jsondecode",
+    "trimprefix",
+    "trimspace",
+    "trimsuffix",
+    "yamldecode",
+];
+
+/// A string that contains exactly one [traced](HoleKind::Traced) hole.
+pub struct Traced<'a> {
+    pub before: &'a str,
+    pub name: String,
+    pub after: &'a str,
+    /// The names of the holes that must all be known before Terraform knows this one, because they
+    /// went through a function such as `sort` together.
+    pub peers: Vec<String>,
+}
+
 impl Value {
-    pub fn opaque(name: &str) -> Self {
-        Self::opaque_after("", name)
+    /// Creates an opaque string that consists of the known text `start` and a traced hole.
+    pub fn traced(start: &str, name: &str) -> Self {
+        Self::text(&[start, &HoleKind::Traced.hole(name)].concat())
     }
 
-    /// Creates an opaque string that begins with the known prefix `start`.
-    pub fn opaque_after(start: &str, name: &str) -> Self {
-        Self::text(&format!("{start}{MARK}{name}{MARK}"))
-    }
-
-    /// Whether this is a string that contains an opaque part.
+    /// Whether this is a string that has holes, but is treated as known.
     pub fn is_opaque(&self) -> bool {
-        self.as_text()
-            .is_some_and(|text| !text.is_ascii() && text.contains(MARK))
+        self.as_text().is_some_and(has_holes)
     }
 
-    /// Splits a string into the text before its opaque part, that part's name, and the text after
-    /// it. Returns `None` unless there is exactly one opaque part.
-    pub fn split_opaque(&self) -> Option<[&str; 3]> {
-        let [before, names, after] = self.split_at_marks()?;
-        Some([before, names.split(PEER).next()?, after])
-    }
-
-    /// Returns the names of the opaque strings that must all be known before Terraform knows this
-    /// one, because they went through a function such as `sort` together.
-    pub fn opaque_peers(&self) -> impl Iterator<Item = &str> {
-        self.opaque_names().skip(1)
-    }
-
-    fn opaque_names(&self) -> impl Iterator<Item = &str> {
-        (self.split_at_marks().into_iter()).flat_map(|[_, names, _]| names.split(PEER))
-    }
-
-    fn split_at_marks(&self) -> Option<[&str; 3]> {
-        let text = self.as_text()?;
-        if !self.is_opaque() {
-            return None;
-        }
-        text.split(MARK).collect::<Vec<_>>().try_into().ok()
+    pub fn as_traced(&self) -> Option<Traced<'_>> {
+        let text = self.as_text().filter(|it| has_holes(it))?;
+        let mut holes = list_holes(text).filter(|it| it.kind() == Some(HoleKind::Traced));
+        let hole = holes.next().filter(|_| holes.next().is_none())?;
+        let (before, after) = text.split_once(hole.as_str())?;
+        let names = hole.name();
+        let mut names = names.split(PEER).map(str::to_owned);
+        Some(Traced {
+            before,
+            name: names.next()?,
+            after,
+            peers: names.collect(),
+        })
     }
 }
 
-/// If `function` is one of the [`WHOLE_LIST_FUNCTIONS`], records the opaque elements of its result
+/// If `function` is one of the [`WHOLE_LIST_FUNCTIONS`], records the traced elements of its result
 /// as each other's peers.
 pub(super) fn join_peers(function: &str, result: Value) -> Value {
     if !result.elements().iter().any(Value::is_opaque) || !WHOLE_LIST_FUNCTIONS.contains(&function)
     {
         return result;
     }
-    let names: BTreeSet<_> = result
-        .elements()
-        .iter()
-        .flat_map(Value::opaque_names)
+    let traced = result.elements().iter().filter_map(Value::as_traced);
+    let names: BTreeSet<_> = traced
+        .flat_map(|it| it.peers.into_iter().chain([it.name]))
         .collect();
-    let peers: String = names.iter().map(|name| format!("{PEER}{name}")).collect();
+    let peers = Vec::from_iter(names).join(PEER);
     result.with_data(result.map_children(&mut |element| {
-        let Some([before, own, after]) = element.split_opaque() else {
+        let Some(own) = element.as_traced() else {
             return element.clone();
         };
-        let text = format!("{before}{MARK}{own}{peers}{MARK}{after}");
-        element.with_data(Value::text(&text).data)
+        let hole = HoleKind::Traced.hole(&[&own.name, PEER, &peers].concat());
+        element.with_data(Value::text(&[own.before, &hole, own.after].concat()).data)
     }))
 }
 
-pub(super) fn needs_opaque_content(function: &str, arguments: &[Value]) -> bool {
-    arguments.iter().any(Value::is_opaque) && !PASSING_FUNCTIONS.contains(&function)
+/// Whether a function's result depends on what is behind a hole in one of its arguments.
+pub(super) fn reads_holes(function: &str, arguments: &[Value]) -> bool {
+    let is_read = |argument: &Value| {
+        argument.is_opaque()
+            && !(FRAMING_FUNCTIONS.contains(&function)
+                && argument.to_partial_text().only_needs_inputs())
+    };
+    arguments.iter().any(is_read) && !PASSING_FUNCTIONS.contains(&function)
 }
 
 /// Whether `==` can be decided for two values. An opaque string can't be compared with another

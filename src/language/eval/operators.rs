@@ -4,6 +4,8 @@
 //! `false && x` and `true || x` are known even if `x` isn't. The result inherits the marks of the
 //! operands, such as sensitivity.
 
+use std::mem::discriminant;
+
 use super::convert::{EvalError, EvalResult, to_bool, to_number};
 use super::evaluate::{Evaluator, Frame};
 use super::number::Number;
@@ -27,7 +29,8 @@ impl Evaluator<'_> {
                 number_or_unknown(to_number(&operand)?.and_then(Number::negated))
             }
         };
-        Ok(value.with_marks(operand.marks))
+        let value = value.with_marks(operand.marks);
+        Ok(value.derived_from(discriminant(&operator), &[&operand]))
     }
 
     /// Evaluates a chain of binary operators such as `a + b + c`. The left operands can be deeply
@@ -39,7 +42,12 @@ impl Evaluator<'_> {
             chain.push((*operator, right));
             first = left;
         }
-        let mut left = self.eval(first, frame);
+        let mut left = match chain.last() {
+            Some((_, right)) if self.tests_opaque_length(first, right, frame) => {
+                Ok(Value::integer(1))
+            }
+            _ => self.eval(first, frame),
+        };
         for (operator, right) in chain.into_iter().rev() {
             if !self.spend_steps(1) {
                 return Ok(self.unsupported());
@@ -54,6 +62,17 @@ impl Evaluator<'_> {
             };
         }
         left
+    }
+
+    /// Whether `left` is the length of an opaque string and `right` is zero. Modules use
+    /// `length(name) > 0` to test for an empty string, which an opaque one never is.
+    fn tests_opaque_length(&self, left: &Expression, right: &Expression, frame: Frame<'_>) -> bool {
+        let Some([text]) = left.call_of("length").map(|it| &it.arguments[..]) else {
+            return false;
+        };
+        self.scope.has_opaque_inputs()
+            && matches!(&right.kind, ExpressionKind::Number(it) if &**it == "0")
+            && (self.eval_for_selection(text, frame)).is_ok_and(|it| it.is_opaque())
     }
 
     /// Applies `&&` or `||` to operands that may have failed to evaluate.
@@ -133,7 +152,8 @@ impl Evaluator<'_> {
                 }))
             }
         };
-        Ok(value.with_marks(left.all_marks() | right.all_marks()))
+        let value = value.with_marks(left.all_marks() | right.all_marks());
+        Ok(value.derived_from(discriminant(&operator), &[left, right]))
     }
 }
 

@@ -5,7 +5,7 @@
 
 use crate::syntax::string_literal;
 
-use super::composition::TextPiece;
+use super::hole::{Part, split_holes};
 use super::value::{Value, ValueData};
 
 /// Shown for the unknown part of a string, and for any further keys that an object may have.
@@ -35,7 +35,7 @@ impl Value {
                 self.preview_entries((!partial.all_keys_known()).then_some(GAP))
             }
             ValueData::Partial(_) | ValueData::Unknown(_) => self
-                .preview_pieces()
+                .preview_known_parts()
                 .unwrap_or_else(|| "unknown".to_owned()),
         }
     }
@@ -53,16 +53,17 @@ impl Value {
     }
 
     /// Formats a partly known string, such as `"app-${…}"`. Returns `None` unless the string has
-    /// both known and unknown pieces.
-    fn preview_pieces(&self) -> Option<String> {
-        let pieces = self.pieces()?;
-        let texts = pieces.iter().map(TextPiece::known_text);
-        if texts.clone().all(|it| it.is_some()) || texts.clone().all(|it| it.is_none()) {
-            return None;
-        }
-        let written = texts.map(|text| match text.map(string_literal) {
-            Some(quoted) => quoted[1..quoted.len() - 1].to_owned(),
-            None => format!("${{{GAP}}}"),
+    /// both text and holes.
+    fn preview_known_parts(&self) -> Option<String> {
+        let text = self
+            .known_parts()
+            .filter(|it| it.as_whole_text().is_none())?;
+        let written = split_holes(text).map(|part| match part {
+            Part::Text(text) => {
+                let quoted = string_literal(text);
+                quoted[1..quoted.len() - 1].to_owned()
+            }
+            Part::Hole(_) => format!("${{{GAP}}}"),
         });
         Some(format!("\"{}\"", String::from_iter(written)))
     }

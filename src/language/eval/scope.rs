@@ -14,6 +14,7 @@ use gantrycd_base::text::{Source, Span};
 use super::budget::Budget;
 use super::convert::EvalResult;
 use super::value::{Marks, Value};
+use crate::syntax::Expression;
 
 /// Resolves references and reads files for the evaluator, which does no I/O itself.
 pub trait Scope {
@@ -30,8 +31,19 @@ pub trait Scope {
         false
     }
 
-    /// Returns a value for the unresolved reference at `span`, if that reference is a hole: a
-    /// placeholder for an unknown piece of Terragrunt-generated code.
+    /// Spells the [hole](super::Hole) for an expression whose value is unknown, or `is_secret`.
+    /// Returns `None` to leave it anonymous.
+    fn name_hole(&self, _expression: &Expression, _is_secret: bool) -> Option<String> {
+        None
+    }
+
+    /// Whether unset variables are [opaque](Value::is_opaque) strings.
+    fn has_opaque_inputs(&self) -> bool {
+        false
+    }
+
+    /// Returns a value for the unresolved reference at `span`, if that reference stands for an
+    /// unknown piece of Terragrunt-generated code.
     fn fill_hole(&self, _span: Span) -> Option<Value> {
         None
     }
@@ -111,15 +123,13 @@ pub trait Scope {
     }
 
     /// Whether strings may end up as generated code, as in Terragrunt's `generate` blocks. If so,
-    /// their origins need a [`Composition`](super::Composition) that records where each piece was
-    /// written.
+    /// their origins record where each [piece](super::TextPiece) was written.
     fn generates_code(&self) -> bool {
         false
     }
 
     /// Whether this is an inspection, meaning that the values will be shown to a user, as in a
-    /// hover. An inspection marks likely secrets as sensitive, and keeps the known pieces of
-    /// unknown strings.
+    /// hover. An inspection marks likely secrets as sensitive.
     fn is_inspection(&self) -> bool {
         false
     }

@@ -137,7 +137,9 @@ impl Value {
         self.map_all(&mut |part| {
             let has_secret = match &part.data {
                 ValueData::Text(text) => is_secret(text),
-                ValueData::Unknown(_) => part.join_pieces().is_some_and(|text| is_secret(&text)),
+                ValueData::Unknown(_) => part
+                    .known_parts()
+                    .is_some_and(|it| is_secret(&it.to_glob())),
                 _ => part.entries().iter().any(|entry| is_secret(&entry.key)),
             };
             if has_secret {
@@ -146,16 +148,6 @@ impl Value {
                 part
             }
         })
-    }
-
-    /// Joins the pieces of a partly known string, with `*` for each unknown piece.
-    fn join_pieces(&self) -> Option<String> {
-        let pieces = self.pieces()?.iter();
-        Some(
-            pieces
-                .map(|piece| piece.known_text().unwrap_or("*"))
-                .collect(),
-        )
     }
 
     /// Marks the nested values at `path` as sensitive. A `None` step matches any key, and list

@@ -1,10 +1,8 @@
 //! Evaluates string templates, including `${…}` interpolations, `%{ if }` and `%{ for }`
 //! directives, and the files rendered by `templatefile`.
 //!
-//! If one part is unknown, so is the whole string, but its known parts are kept in the value's
-//! origin. They are normally stored as a pattern: text with gaps, like `app-*`. If the string may
-//! become Terragrunt-generated code or be shown to a user, they are stored as pieces, each with its
-//! own source location.
+//! If one part is unknown, so is the whole string, but it keeps the text around its holes. A string
+//! that may become Terragrunt-generated code also keeps its pieces, each with its source location.
 //!
 //! See <https://github.com/hashicorp/hcl/blob/v2.23.0/hclsyntax/expression_template.go>.
 
@@ -15,12 +13,12 @@ use compact_str::CompactString;
 use gantrycd_base::text::{Source, Span};
 
 use super::budget::BYTES_PER_STEP;
-use super::composition::{Branches, Composition, PieceText, TextPiece, has_branches, may_be_code};
+use super::composition::{Branches, PieceText, TextPiece, has_branches, may_be_code};
 use super::conditional::sensitive_mark;
 use super::convert::{EvalError, EvalResult, convert, to_bool};
 use super::evaluate::{Evaluator, ForVariables, Frame};
+use super::partial_text::PartialText;
 use super::scope::{ResolvedReference, Scope};
-use super::text_pattern::{GAP, MAX_LENGTH, TextPattern};
 use super::types::Type;
 use super::value::{Location, Marks, Value, ValueData, ValueOrigin};
 use crate::syntax::{Template, TemplatePart, parse_template};
@@ -28,12 +26,26 @@ use crate::syntax::{Template, TemplatePart, parse_template};
 /// The output that a template has produced so far.
 #[derive(Default)]
 struct TemplateText {
-    /// The string so far, or its pattern with gaps once `is_unknown` is set.
+    /// The string so far, which stops growing once `is_unknown` is set.
     text: CompactString,
+    /// The string with holes, from the first unknown or sensitive part on.
+    partial: Option<PartialText>,
     marks: Marks,
     is_unknown: bool,
     /// The pieces with their source locations, or `None` if they aren't being tracked.
     pieces: Option<Vec<TextPiece>>,
+}
+
+impl TemplateText {
+    /// Appends a part that has holes, or that follows one.
+    fn push_partial(&mut self, part: &str) {
+        let partial = self.partial.get_or_insert_with(|| {
+            let mut start = PartialText::default();
+            start.push(&self.text);
+            start
+        });
+        partial.push(part);
+    }
 }
 
 impl Evaluator<'_> {
@@ -47,9 +59,8 @@ impl Evaluator<'_> {
         if let [TemplatePart::Interpolation(inner)] = &template.parts[..] {
             return self.eval(inner, frame);
         }
-        let keeps_pieces =
-            self.scope.generates_code() && may_be_code(template) || self.scope.is_inspection();
-        let is_in_text = !self.scope.generates_code() && !keeps_pieces;
+        let keeps_pieces = self.scope.generates_code() && may_be_code(template);
+        let is_in_text = !self.scope.generates_code();
         let frame = Frame {
             is_in_text,
             ..frame
@@ -60,7 +71,7 @@ impl Evaluator<'_> {
 
     /// Evaluates the parts of a template and joins them into a string.
     ///
-    /// The result's origin lists the pieces in a [`Composition`] if `keeps_pieces` is set, or if an
+    /// The result's origin lists the pieces if `keeps_pieces` is set, or if an
     /// interpolated value carries the alternative branches of an unknown condition.
     fn eval_parts(
         &self,
@@ -83,13 +94,15 @@ impl Evaluator<'_> {
         };
         if let Some(pieces) = text.pieces {
             value.origin = Some(ValueOrigin {
-                composition: Some(Arc::new(Composition::Pieces(pieces))),
+                pieces: Some(pieces.into()),
                 ..ValueOrigin::computed(self.location(span))
             });
-        } else if text.is_unknown {
-            value = self.add_pattern(value, text.text.as_str().into(), false, span);
         }
-        Ok(value.with_marks(text.marks))
+        value.marks = text.marks;
+        Ok(match text.partial {
+            Some(partial) => value.with_known_parts(partial),
+            None => value,
+        })
     }
 
     fn append_part(
@@ -101,7 +114,7 @@ impl Evaluator<'_> {
         let keeps_pieces = text.pieces.is_some();
         match part {
             TemplatePart::Literal(literal, span) => {
-                self.append_text(literal, text);
+                self.append_text(literal, None, text);
                 text.marks |= self.scope.mark_literal();
                 self.add_piece(|| PieceText::Literal((**literal).into()), *span, text);
             }
@@ -129,7 +142,8 @@ impl Evaluator<'_> {
                     }
                 };
                 self.discard_possible_errors(other.1);
-                self.append_value(&taken.0?, span, text)?;
+                let taken = taken.0?.with_marks(condition.marks);
+                self.append_value(&taken, span, text)?;
             }
             TemplatePart::For(node) => {
                 let span = node.collection.span;
@@ -158,7 +172,7 @@ impl Evaluator<'_> {
                     let variables = ForVariables::new((&node.key, &node.value), element, frame);
                     let frame = frame.with_variables(&variables);
                     let body = self.eval_parts(&node.body, span, keeps_pieces, frame)?;
-                    self.append_value(&body, span, text)?;
+                    self.append_value(&body.with_marks(collection.marks), span, text)?;
                 }
             }
         }
@@ -183,15 +197,12 @@ impl Evaluator<'_> {
             text.pieces = Some(vec![TextPiece::new(start, self.location(span))]);
         }
         match &converted.data {
-            ValueData::Text(part) => self.append_text(part, text),
+            ValueData::Text(part) => {
+                let hidden = value.is_sensitive().then(|| value.to_partial_text());
+                self.append_text(part, hidden.as_deref(), text)
+            }
             ValueData::Null(_) => return Err(EvalError),
-            _ => self.append_to_pattern(
-                converted
-                    .pattern()
-                    .unwrap_or_else(TextPattern::unknown)
-                    .as_str(),
-                text,
-            ),
+            _ => self.append_unknown(&converted.to_partial_text(), text),
         }
         if let Some(pieces) = &mut text.pieces {
             let added = TextPiece::split(converted, &self.location(span));
@@ -218,37 +229,35 @@ impl Evaluator<'_> {
         }
     }
 
-    /// Appends a gap for an `if` or `for` directive whose result is unknown.
+    /// Appends a hole for an `if` or `for` directive whose result is unknown.
     fn skip_directive(&self, span: Span, text: &mut TemplateText) {
-        self.append_to_pattern(TextPattern::unknown().as_str(), text);
+        self.append_unknown(&PartialText::unknown(), text);
         self.add_piece(|| PieceText::UnknownDirective, span, text);
     }
 
-    fn append_text(&self, part: &str, text: &mut TemplateText) {
+    /// Appends a known string. If it is sensitive, `hidden` has what may be shown of it.
+    fn append_text(&self, part: &str, hidden: Option<&str>, text: &mut TemplateText) {
+        let shown = hidden.unwrap_or(part);
         let length = text.text.len() + part.len();
         if !text.is_unknown
             && self.allows_text(length)
             && self.spend_steps(part.len() / BYTES_PER_STEP)
             && self.budget.produce_text(part.len())
         {
+            if hidden.is_some() || text.partial.is_some() {
+                text.push_partial(shown);
+            }
             text.text.push_str(part);
         } else {
-            self.append_to_pattern(part, text);
+            self.append_unknown(shown, text);
         }
     }
 
-    /// Marks the string as unknown, and appends `part` to its pattern as far as the length limit
-    /// allows.
-    fn append_to_pattern(&self, part: &str, text: &mut TemplateText) {
+    /// Appends a part, and makes the string unknown.
+    fn append_unknown(&self, part: &str, text: &mut TemplateText) {
         self.note_possible_error();
         text.is_unknown = true;
-        if text.text.len() <= MAX_LENGTH {
-            if part.len() > MAX_LENGTH {
-                text.text.push(GAP);
-            } else {
-                text.text.push_str(part);
-            }
-        }
+        text.push_partial(part);
     }
 
     /// Builds the result of the `file` function. If the content may become generated code, its
@@ -292,7 +301,7 @@ impl Evaluator<'_> {
         if value.is_null() {
             return Err(EvalError);
         }
-        if keeps_locations || value.pieces().is_none() && value.pattern().is_some() {
+        if keeps_locations {
             return Ok(value);
         }
         Ok(value.map_all(&mut |value| strip_template_origin(value, &path)))

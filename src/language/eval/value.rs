@@ -21,9 +21,10 @@ use serde::{Deserialize, Deserializer, Serialize};
 use unicode_normalization::{IsNormalized, UnicodeNormalization, is_nfc_quick};
 
 use super::children::Children;
-use super::composition::Composition;
+use super::composition::TextPiece;
 use super::convert::{convert, to_bool};
 use super::hashed_keys::HashedEntries;
+use super::known_parts::KnownParts;
 use super::number::Number;
 use super::types::Type;
 use super::unconverted::Unconverted;
@@ -37,6 +38,8 @@ pub struct Value {
     pub marks: Marks,
     /// Where the value was written or computed.
     pub origin: Option<ValueOrigin>,
+    /// What is known about the value if it is unknown or sensitive. See [`Self::to_partial_text`].
+    pub known_parts: Option<Arc<KnownParts>>,
 }
 
 /// A set of flags that propagate from a value to the values computed from it. They record whether
@@ -225,14 +228,13 @@ pub struct ValueOrigin {
     pub last_reference: Option<Arc<ReferenceStep>>,
     /// Whether the value was computed by an expression instead of being written as a literal.
     pub is_computed: bool,
-    /// What a computed string is made of: its individual pieces if the [`Scope`](super::Scope) asks
-    /// for them, or the known parts of an unknown string.
-    pub composition: Option<Arc<Composition>>,
+    /// The pieces of a string that may become generated code, with nested templates flattened.
+    pub pieces: Option<Arc<Vec<TextPiece>>>,
     /// The original value, if it only became unknown by being converted to an unknown type.
     pub unconverted: Option<Unconverted>,
 }
 
-/// Skips earlier references and the composition, which can be too long to hash recursively.
+/// Skips earlier references and the pieces, which can be too long to hash recursively.
 impl Hash for ValueOrigin {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         let reference = self.last_reference.as_ref().map(|step| &step.location);
@@ -285,7 +287,7 @@ impl ValueOrigin {
             location,
             last_reference: None,
             is_computed: false,
-            composition: None,
+            pieces: None,
             unconverted: None,
         }
     }
@@ -310,6 +312,7 @@ impl From<ValueData> for Value {
             data,
             marks: Marks::default(),
             origin: None,
+            known_parts: None,
         }
     }
 }
@@ -437,6 +440,7 @@ impl Value {
             data,
             marks: self.marks,
             origin: self.origin.clone(),
+            known_parts: self.known_parts.clone(),
         }
     }
 
@@ -755,9 +759,8 @@ impl ValueEntry {
     /// Returns the key as a string value, whose origin is the key's location.
     pub(super) fn key_value(&self) -> Value {
         Value {
-            data: ValueData::Text(self.key.clone()),
-            marks: Marks::default(),
             origin: self.key_location.clone().map(ValueOrigin::literal),
+            ..ValueData::Text(self.key.clone()).into()
         }
     }
 }

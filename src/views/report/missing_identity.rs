@@ -7,11 +7,11 @@
 use gantrycd_analysis::{Snapshot, lone_module};
 use gantrycd_base::text::{capitalize, join_briefly};
 use gantrycd_identity::overlap::OverlapType;
-use gantrycd_identity::shown_id::ShownId;
 use gantrycd_identity::shown_key::{ShownKey, find_key_rule};
 use gantrycd_identity::{Address, Mode, NoIdentity, ProviderRules};
 use gantrycd_inputs::config::{BlockHeader, ConfigFile, MergedBlock};
 use gantrycd_inputs::project::{NodeId, ResourceId, StackId};
+use gantrycd_language::eval::{PartialText, has_holes};
 use gantrycd_plan::predict::{KnownId, KnownParts, MissingPart, find_known_parts};
 use gantrycd_plan::{GapReason, Stack};
 
@@ -40,7 +40,7 @@ pub(crate) struct MissingIdentity {
 pub(crate) enum Heading {
     /// The IDs of the block's instances, which may have unknown parts.
     Ids {
-        ids: Vec<ShownId>,
+        ids: Vec<PartialText>,
         mode: Mode,
         uses_default: bool,
     },
@@ -142,15 +142,15 @@ impl Heading {
     }
 }
 
-fn are_complete(ids: &[ShownId]) -> bool {
-    ids.iter().all(ShownId::is_complete)
+fn are_complete(ids: &[PartialText]) -> bool {
+    ids.iter().all(|it| !has_holes(it))
 }
 
-fn name_ids(ids: &[ShownId]) -> &'static str {
+fn name_ids(ids: &[PartialText]) -> &'static str {
     if ids.len() == 1 { "ID" } else { "IDs" }
 }
 
-fn list_ids(ids: &[ShownId], markup: Markup) -> String {
+fn list_ids(ids: &[PartialText], markup: Markup) -> String {
     let first = ids[0].to_string();
     let others = ids[1..]
         .iter()

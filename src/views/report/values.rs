@@ -12,11 +12,10 @@ use gantrycd_base::files::file_name;
 use gantrycd_base::text::{
     MAX_NAMES, Source, Span, count_noun, escape_control_characters, join_first, shorten,
 };
-use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::{NodeId, StackId};
 use gantrycd_inputs::terragrunt::UnitQuestion;
-use gantrycd_language::eval::{Location, Marks, Value, ValueData};
+use gantrycd_language::eval::{Location, Marks, Value, ValueData, has_holes};
 use gantrycd_language::syntax::{Expression, parse_expression};
 use gantrycd_plan::{InspectedExpression, InspectedValue, LazyStack, UnknownReference};
 use rayon::prelude::*;
@@ -250,7 +249,7 @@ impl<'a> ValueReport<'a> {
 
     fn hide_secrets(&self, value: &Value, marks: Marks) -> Value {
         let real = value.map_all(&mut |part| match part.as_text() {
-            Some(text) if has_placeholder(text) => Value::unknown().with_marks(part.marks),
+            Some(text) if has_holes(text) => Value::unknown().with_marks(part.marks),
             _ => part,
         });
         real.mark_secrets_by_content(&[])

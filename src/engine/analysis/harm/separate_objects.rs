@@ -16,8 +16,8 @@
 use std::collections::BTreeSet;
 
 use gantrycd_claims::{ObjectKey, RowRef};
-use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_identity::{IdOrigin, Realm};
+use gantrycd_language::eval::has_holes;
 use gantrycd_plan::Stack;
 use gantrycd_plan::predict::untagged_id;
 
@@ -62,7 +62,7 @@ impl ClaimedObjects {
         };
         match rows.iter().map(find_id).collect::<Option<BTreeSet<_>>>() {
             Some(ids) if ids.len() == 1 => Self::One,
-            Some(ids) if ids.len() == rows.len() && !ids.iter().any(|id| has_placeholder(id)) => {
+            Some(ids) if ids.len() == rows.len() && !ids.iter().any(|id| has_holes(id)) => {
                 Self::OneEach
             }
             _ => Self::Unknown,

@@ -20,9 +20,9 @@ use gantrycd_base::versions::Versions;
 use gantrycd_claims::{
     NameOwner, Owners, User, list_objects_named, list_uses_of_name, may_mean_in_same_scope,
 };
-use gantrycd_identity::placeholder::{ANY_ACCOUNT, UNKNOWN_PART};
 use gantrycd_identity::{Address, CLOUDS, ProviderRules, ResourceType, find_ids};
 use gantrycd_inputs::project::{AssumedScopes, StackId};
+use gantrycd_language::eval::Hole;
 use gantrycd_plan::assumed::ChangedValues;
 use gantrycd_plan::uses::{ObjectName, WrittenObject};
 use gantrycd_plan::{LazyStack, Place, PlaceMatch, PlaceScope};
@@ -157,7 +157,7 @@ fn list_names<'a>(
     let mut add = |address: &Address, owner, scope: Option<&str>| {
         let unscoped_id = ids.get(address).and_then(|it| match it.missing_scope {
             Some(_) => Some(it.id.to_owned()),
-            None => Some(it.id.replacen(scope?, UNKNOWN_PART, 1)),
+            None => Some(it.id.replacen(scope?, Hole::SCOPE.as_str(), 1)),
         });
         names.extend(
             find_cloud(&address.resource_type).map(|provider| ChangedName {
@@ -215,12 +215,12 @@ impl<'a> ConsumerSearch<'a> {
         // Cached state only keeps the hash of an ARN, so we have to complete the ID with each
         // consumer's own account, or the placeholder for an unknown one, and look for that.
         if let Some(id) = &name.unscoped_id {
-            for scope in self.stacks_by_scope.keys().chain([&ANY_ACCOUNT]) {
+            for scope in self.stacks_by_scope.keys().chain([&Hole::SCOPE.as_str()]) {
                 let stacks = self.stacks_by_scope.get(scope);
                 let is_in_scope = |it: &User| {
                     stacks.is_none_or(|all| it.mention().is_some_and(|(it, _)| all.contains(&it)))
                 };
-                find_ids(&id.replace(UNKNOWN_PART, scope), &mut |id, _| {
+                find_ids(&id.replace(Hole::SCOPE.as_str(), scope), &mut |id, _| {
                     users.extend(list_uses_of_name(claims, id, configured).filter(is_in_scope));
                 });
             }

@@ -17,7 +17,7 @@
 //! but the edit didn't introduce the duplicate.
 
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef};
-use gantrycd_identity::placeholder::is_placeholder;
+use gantrycd_language::eval::is_hole;
 use gantrycd_plan::{Action, overlap_uses_of_row};
 
 use super::OlderSnapshot;
@@ -81,5 +81,5 @@ fn may_be_same_id(new: &str, old: &str) -> bool {
         && new
             .iter()
             .zip(old)
-            .all(|(new, old)| *new == old || is_placeholder(new))
+            .all(|(new, old)| *new == old || is_hole(new))
 }

@@ -21,11 +21,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use gantrycd_analysis::{ClaimedObjects, ModuleNodeRef, Snapshot};
 use gantrycd_base::text::{Span, count_noun, quote};
 use gantrycd_claims::{ClaimIndex, ObjectKey, RowRef};
-use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_identity::{Arn, DataSourceType, IdOrigin, IdPart, InstanceKey, ResourceType};
 use gantrycd_inputs::config::{BlockRef, MergedBlock, Module, ModuleReference, ReferencedPart};
 use gantrycd_inputs::project::{StackId, StackOrigin};
-use gantrycd_language::eval::Location;
+use gantrycd_language::eval::{Location, has_holes};
 use gantrycd_language::syntax::string_literal;
 use gantrycd_plan::argument_values;
 
@@ -401,7 +400,7 @@ impl<'a> ReadableResource<'a> {
             claim if claim.origin != IdOrigin::Declared => &claim.id,
             _ => stack.record(at.row)?.row.attributes.arn.as_ref()?,
         };
-        (Arn::parse(arn).is_ok() && !has_placeholder(arn)).then_some(arn)
+        (Arn::parse(arn).is_ok() && !has_holes(arn)).then_some(arn)
     }
 }
 

@@ -8,7 +8,7 @@
 use std::hash::{BuildHasher, Hash};
 
 use gantrycd_identity::Address;
-use gantrycd_identity::placeholder::last_name;
+use gantrycd_identity::partial_id::last_name;
 use gantrycd_inputs::project::{ResourceId, is_editable};
 use gantrycd_plan::{OverlapUse, ScopeKey, Stack, UniqueName};
 use rustc_hash::FxBuildHasher;

@@ -14,7 +14,7 @@
 
 use std::collections::BTreeMap;
 
-use gantrycd_identity::placeholder::{find_unknown_part, last_name};
+use gantrycd_identity::partial_id::{find_unknown_part, last_name};
 use gantrycd_identity::{Address, Identity};
 use gantrycd_inputs::project::{OtherClaim, StackId};
 use gantrycd_plan::{ScopeKey, UniqueName};

@@ -13,8 +13,8 @@
 //! objects that hold data, such as buckets, a successor doesn't help because it starts out empty.
 
 use gantrycd_identity::ResourceType;
-use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_language::eval::has_holes;
 use gantrycd_plan::{Action, LookupName, NewRead, Successor};
 
 use crate::index::ClaimIndex;
@@ -250,7 +250,6 @@ impl StackFacts {
         // A different ID doesn't always rule out a match: a role is found by name under any path,
         // and a placeholder may stand for the old account.
         let mut arguments = ResourceType::find(&successor.resource_type).used_arguments();
-        other_ids
-            .is_none_or(|(_, new)| arguments.any(|name| name == "path") || has_placeholder(&new.id))
+        other_ids.is_none_or(|(_, new)| arguments.any(|name| name == "path") || has_holes(&new.id))
     }
 }

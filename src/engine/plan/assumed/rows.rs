@@ -17,7 +17,6 @@ use std::collections::BTreeMap;
 
 use gantrycd_identity::mention::{NameForm, has_generated_id, opaque_id};
 use gantrycd_identity::overlap::{OverlapType, PROVIDER_ATTRIBUTE};
-use gantrycd_identity::placeholder::placeholder;
 use gantrycd_identity::replacement::{ComparedArgument, ConfiguredArgument, RecordedArguments};
 use gantrycd_identity::search::SearchType;
 use gantrycd_identity::template::split_path;
@@ -26,6 +25,7 @@ use gantrycd_identity::{
     StateRow,
 };
 use gantrycd_inputs::project::AppliedConfiguration;
+use gantrycd_language::eval::HoleKind;
 use index_vec::IndexVec;
 
 use crate::evaluation::contents::{holds_no_data, list_keeping_arguments};
@@ -206,7 +206,7 @@ fn assume_row(
     }
     // A placeholder for an unknown account. It's unique to this stack, so an ID that contains it
     // can't match an ID from another stack.
-    let own_scope = placeholder(&format!("scope-of-{}", evaluations.stack.name));
+    let own_scope = HoleKind::Label.hole(&format!("scope-of-{}", evaluations.stack.name));
     let with_id = predict_attributes(evaluations, address).or_else(|| {
         let (attributes, _) = predict_in_scope(evaluations, address, &own_scope)?;
         planned.is_none().then_some(attributes)

@@ -17,22 +17,21 @@
 mod expressions;
 mod references;
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, LazyCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, Hash};
 use std::iter::successors;
 use std::rc::Rc;
 
 use gantrycd_base::versions::Versions;
-use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{Address, InstanceKey};
 use gantrycd_inputs::config::{Argument, MergedBlock};
-use gantrycd_language::eval::Value;
+use gantrycd_language::eval::{Hole, HoleKind, PartialText, Value, has_holes, may_come_from};
 use gantrycd_language::syntax::{Body, NestedBlock};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use crate::evaluation::{BlockInstance, Evaluation, EvaluationScope, SourceValue, spell_with};
+use crate::evaluation::{BlockInstance, Evaluation, EvaluationScope, SourceValue};
 use references::Referent;
 
 /// The digests of a block's arguments, keyed by argument name or nested block type. Null arguments
@@ -137,25 +136,30 @@ impl<'a> Digester<'a> {
         )
     }
 
-    /// Spells out a string argument, naming each unknown part after its digest. Returns `None` if
-    /// it is omitted, or empty, in which case the provider picks a value too.
-    pub(super) fn spell(&self, block: &BlockInstance, path: &str) -> Option<String> {
+    /// Returns a string argument with holes that are only equal to those of another revision if their
+    /// values are. Returns `None` if it is omitted, or empty, in which case the provider picks a value
+    /// too.
+    pub(super) fn spell(&self, block: &BlockInstance, path: &str) -> Option<PartialText> {
         let value = self.evaluation.argument_at(block, path);
         if value.is_null() || value.is_collection() || value.as_text() == Some("") {
             return None;
         }
-        spell_with(&self.evaluation, block, path, &|scope, part| {
-            // A part that isn't in the block's own module was passed by the call of its module.
-            let caller = successors(Some(block.clone()), |it| {
+        let is_edited = |hole| {
+            let mut variables = self.input_edits.iter().flat_map(|it| &it.variables);
+            variables.any(|name| may_come_from(hole, &format!("var.{name}")))
+        };
+        // What `each.value` stands for depends on the `for_each` of the block and of its callers.
+        let repetitions = LazyCell::new(|| {
+            let blocks = successors(Some(block.clone()), |it| {
                 self.evaluation.calling_block(it.module_instance)
-            })
-            .find(|it| it.module_instance == scope.instance);
-            let context = Context {
-                scope: *scope,
-                block: caller.map(|it| it.block),
-            };
-            self.digest_expression(context, part, &[])
-        })
+            });
+            combine(blocks.filter_map(|it| self.digest_repetition(&it)))
+        });
+        Some(value.to_partial_text().map_holes(|hole| match hole.kind() {
+            _ if is_edited(hole) => Hole::ANONYMOUS.as_str().to_owned(),
+            Some(HoleKind::Other) => hole.derive(*repetitions),
+            _ => hole.as_str().to_owned(),
+        }))
     }
 
     fn digest_written(&self, block: &BlockInstance, argument: &Argument, path: &[Selector]) -> u64 {
@@ -264,7 +268,10 @@ pub(super) fn has_same_value(versions: Versions<(&Digester, &BlockInstance)>, pa
     let digests = versions.map(|(digester, block)| digester.digest_argument(block, path));
     let is_respelled = || {
         let texts = versions.map(|(digester, block)| digester.spell(block, path));
-        texts.old.as_deref().is_some_and(has_placeholder) && texts.old == texts.new
+        let is_stable =
+            |hole: Hole| matches!(hole.kind(), Some(HoleKind::Input | HoleKind::Attribute));
+        texts.old == texts.new
+            && (texts.old).is_some_and(|it| has_holes(&it) && it.holes().all(is_stable))
     };
     digests.old == digests.new || digests.old.is_some() && digests.new.is_some() && is_respelled()
 }

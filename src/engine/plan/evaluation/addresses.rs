@@ -23,7 +23,7 @@ use gantrycd_identity::template::{KeyInput, KeyValues, at_path, split_path};
 use gantrycd_identity::{Address, EndpointObject, EndpointSource, Identity};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::settings::ScopeSetting;
-use gantrycd_language::eval::{Type, Value, ValueEntry};
+use gantrycd_language::eval::{Traced, Type, Value, ValueEntry};
 use serde::{Deserialize, Serialize};
 
 use crate::model::{Endpoint, EndpointProof};
@@ -179,7 +179,7 @@ pub(super) fn opaque_address(
         resource: describe_resource(resource, stack.name()),
         scope: format!("{}{}", identity.id, realm.unwrap_or_default()),
     };
-    Some(Value::opaque(&serde_json::to_string(&object).ok()?))
+    Some(Value::traced("", &serde_json::to_string(&object).ok()?))
 }
 
 /// Appends an owner, such as a GitHub organization, to a server's address. A URL from the settings
@@ -192,11 +192,16 @@ fn with_owner(server: &str, owner: &str) -> Arc<str> {
 /// Finds the cluster or server that an opaque address refers to. A template may add a scheme, a
 /// port and a trailing slash to the address, but nothing else.
 fn find_object(source: &EndpointSource, address: &Value) -> Option<Endpoint> {
-    let [before, name, after] = address.split_opaque()?;
+    let Traced {
+        before,
+        name,
+        after,
+        ..
+    } = address.as_traced()?;
     let is_scheme = |it: &str| it.bytes().all(|byte| byte.is_ascii_alphabetic());
     let is_port = |it: &str| it.parse::<u16>().is_ok();
     let after = after.trim_end_matches('/');
-    let object: ObjectAddress = serde_json::from_str(name).ok()?;
+    let object: ObjectAddress = serde_json::from_str(&name).ok()?;
     let fits = (before.is_empty() || before.strip_suffix("://").is_some_and(is_scheme))
         && (after.is_empty() || after.strip_prefix(':').is_some_and(is_port))
         && source.has_object(&object.resource_type);

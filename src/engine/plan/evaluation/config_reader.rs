@@ -379,12 +379,9 @@ impl Tag {
             resolved,
             ResolvedTagValue::Unknown(_) | ResolvedTagValue::Sensitive
         );
-        let origin = value
-            .origin
-            .as_ref()
-            .filter(|it| is_unknown && it.is_computed);
+        let is_computed = value.origin.as_ref().is_some_and(|it| it.is_computed);
         Self {
-            unknown_origin: origin.cloned().map(Box::new),
+            computed: (is_unknown && is_computed).then(|| value.clone().into()),
             external_text: None,
             value: resolved,
             key: entry.key_location.clone(),

@@ -44,7 +44,7 @@ impl Evaluation<'_> {
         let is_constant = resource.block.is_complete()
             && is_same_in_all_blocks(&argument.value)
             && (self.is_set(resource.module_instance, &argument.value, MAX_STEPS)
-                || self.argument_pattern(resource, name)?.has_text());
+                || self.argument_text(resource, name)?.has_text());
         is_constant.then(|| argument.file.source().slice(argument.value.span))
     }
 

@@ -1,5 +1,5 @@
-//! Evaluates names that depend on unknown inputs by substituting placeholders, so that equal
-//! expressions produce equal strings. This finds likely dependencies between stacks whose variables
+//! Evaluates names that depend on unknown inputs as if those were the same in every stack, so that
+//! equal expressions produce equal strings. This finds likely dependencies between stacks whose variables
 //! aren't set.
 //!
 //! ```hcl
@@ -11,29 +11,20 @@
 //! ```
 //!
 //! Without a value for `env`, the name is unknown in both stacks, yet it probably refers to the
-//! same object. A *guess* evaluates both names to `shop-env-var-env`. A match proves nothing: it
+//! same object. A *guess* treats `shop-<var.env>` as a known name. A match proves nothing: it
 //! only shows that one stack may depend on the other.
 
 use std::cell::OnceCell;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use gantrycd_identity::mention::{Guess, GuessedName, PlainName, WordHash};
-use gantrycd_identity::placeholder::ANY_ACCOUNT;
 use gantrycd_identity::{IdHash, PlacementPart};
 use gantrycd_inputs::config::MergedBlock;
-use gantrycd_language::eval::{Type, Value};
+use gantrycd_language::eval::{Hole, HoleKind, PartialText, Type, Value};
 use rustc_hash::FxHashSet;
 
 use super::{Evaluation, Evaluations, InstanceId};
-
-/// The placeholder for an unknown region, formatted like a real one.
-const ANY_REGION: &str = "us-any-9";
-
-/// Builds the placeholder for a root variable. Its name comes first, so that a shortened one such as
-/// `substr(var.env, 0, 3)` still differs between variables.
-fn name_placeholder(variable: &str) -> [&str; 5] {
-    [variable, "-", "var", "-", variable]
-}
 
 /// The evaluations of a stack that guess unknown inputs, starting with the one that assumes the
 /// least.
@@ -104,13 +95,13 @@ impl Evaluation<'_> {
         self.stack.known_workspace().or(guessed)
     }
 
-    /// Returns the placeholder for a root variable that has no value. Only variables that accept a
+    /// Returns the opaque string for a root variable that has no value. Only variables that accept a
     /// string can have one.
     pub(super) fn guess_variable(&self, name: &str, variable: &MergedBlock) -> Option<Value> {
         if self.guess != Some(Guess::EqualInputs) {
             return None;
         }
-        let text = Value::text(&name_placeholder(name).concat());
+        let text = Value::text(&HoleKind::Input.hole(&format!("var.{name}")));
         match variable.type_constraint() {
             Some(constraint) => {
                 let value = constraint.apply(&text, self.budget());
@@ -120,46 +111,27 @@ impl Evaluation<'_> {
         }
     }
 
-    /// Returns the placeholder for an unknown account or region, if this evaluation guesses them.
+    /// Returns the hole for an unknown account or region, if this evaluation guesses them.
     pub(crate) fn guess_placement(&self, part: PlacementPart) -> Option<Arc<str>> {
         match (self.guess, part) {
-            (Some(Guess::EqualInputs), PlacementPart::Account) => Some(ANY_ACCOUNT.into()),
-            (Some(Guess::EqualInputs), PlacementPart::Region) => Some(ANY_REGION.into()),
+            (Some(Guess::EqualInputs), PlacementPart::Account) => Some(Hole::SCOPE.as_str().into()),
+            (Some(Guess::EqualInputs), PlacementPart::Region) => Some(Hole::REGION.as_str().into()),
             _ => None,
         }
     }
 
-    /// Separates the placeholders in a name from its literal text. Returns `None` unless this
-    /// evaluation guesses.
+    /// Describes the holes in a name and the text around them. Returns `None` unless this evaluation
+    /// guesses.
     pub(super) fn describe_guessed_name(&self, text: &str) -> Option<GuessedName> {
         let guess = self.guess?;
-        let mut literal: String = letters_and_digits(text).collect();
-        let mut inputs = String::new();
-        let variables = self.tree.root_module().variables.names();
-        let placeholders = variables
-            .map(name_placeholder)
-            .chain([ANY_ACCOUNT, ANY_REGION].map(|it| [it, "", "", "", ""]));
-        let mut placeholder = String::new();
-        for parts in placeholders {
-            placeholder.clear();
-            placeholder.extend(parts.into_iter().flat_map(letters_and_digits));
-            if literal.contains(&placeholder) {
-                literal = literal.replace(&placeholder, "");
-                inputs += &placeholder;
-            }
-        }
+        let text = PartialText::from(text);
+        let holes: BTreeSet<_> = text.holes().map(Hole::as_str).collect();
+        let mut literal: String = text.texts().collect();
+        literal.retain(|it| it.is_ascii_alphanumeric());
         Some(GuessedName {
             guess,
-            inputs: WordHash::new(&inputs),
-            has_distinctive_text: PlainName::is_distinctive(&literal),
+            inputs: WordHash::new(&String::from_iter(holes)),
+            has_distinctive_text: PlainName::is_distinctive(&literal.to_ascii_lowercase()),
         })
     }
-}
-
-/// Lowercases a string and drops its separators, so that a placeholder can still be recognized
-/// after a call such as `upper(name)` or `replace(name, "-", "")`.
-fn letters_and_digits(text: &str) -> impl Iterator<Item = char> {
-    text.chars()
-        .filter(char::is_ascii_alphanumeric)
-        .map(|it| it.to_ascii_lowercase())
 }

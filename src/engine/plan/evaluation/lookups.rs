@@ -12,15 +12,14 @@
 //!
 //! Two stacks with this code create the same route, even though the route table's ID is unknown.
 //!
-//! Some IDs can be predicted from the arguments. The others are replaced with a placeholder derived
+//! Some IDs can be predicted from the arguments. The others are replaced with a hole derived
 //! from the arguments, because identical lookups find the same object within one scope (such as an
 //! account) and region.
 
 use gantrycd_identity::mention::{ID_ATTRIBUTES, ID_LIST_ATTRIBUTE};
 use gantrycd_identity::overlap::OverlapType;
-use gantrycd_identity::placeholder::lookup_placeholder;
 use gantrycd_identity::{PlacementPart, ResourceType, RowAttributes};
-use gantrycd_language::eval::{Value, value_to_json};
+use gantrycd_language::eval::{HoleKind, Value, value_to_json};
 
 use super::planned_object::ConfiguredObject;
 use super::{BlockInstance, Evaluation, PlannedObject};
@@ -29,7 +28,7 @@ impl Evaluation<'_> {
     /// Derives an evaluation with the same inputs that ignores the data source results in the
     /// state. Identical lookups in two stacks then produce equal strings, whether or not the stacks
     /// have been applied.
-    pub(crate) fn with_lookup_placeholders(&self) -> Self {
+    pub(crate) fn with_lookup_holes(&self) -> Self {
         Self {
             shows_questions: true,
             ..self.with_objects(Default::default())
@@ -37,7 +36,7 @@ impl Evaluation<'_> {
     }
 
     /// Evaluates an attribute, such as `id`, that other blocks use to refer to a data source's
-    /// object. The result is a predicted value or a placeholder.
+    /// object. The result is a predicted value or a hole.
     pub(super) fn looked_up_reference(&self, data: &BlockInstance, name: &str) -> Option<Value> {
         if !data.block.is_complete() {
             return None;
@@ -47,12 +46,12 @@ impl Evaluation<'_> {
             return OverlapType::recorded_reference(&attributes, name).map(Value::text);
         }
         if !self.shows_questions && self.stack.has_used_state() && self.stack.assumed.is_none() {
-            // A placeholder would never match the real IDs in the state.
+            // A hole would never match the real IDs in the state.
             return None;
         }
         match name.rsplit('_').next()? {
-            end if ID_ATTRIBUTES.contains(&end) => Some(Value::text(&lookup.placeholder()?)),
-            ID_LIST_ATTRIBUTE => Some(Value::texts([&*lookup.placeholder()?])),
+            end if ID_ATTRIBUTES.contains(&end) => Some(Value::text(&lookup.hole()?)),
+            ID_LIST_ATTRIBUTE => Some(Value::texts([&*lookup.hole()?])),
             _ => None,
         }
     }
@@ -99,9 +98,9 @@ impl<'a> Lookup<'a> {
         is_exact.then(|| self.object.predict_id())?
     }
 
-    /// Builds the placeholder for the object's ID. Returns `None` if an argument is unknown or
+    /// Builds the hole for the object's ID. Returns `None` if an argument is unknown or
     /// sensitive, if the scope or region is unknown, or if the provider may use an emulator.
-    fn placeholder(&self) -> Option<String> {
+    fn hole(&self) -> Option<String> {
         let object = &self.object;
         let data_type = self.object.resource_type();
         // Skip providers that connect to a cluster or server, which can have several owners or
@@ -125,6 +124,6 @@ impl<'a> Lookup<'a> {
             Some((name, value_to_json(value)?))
         });
         let arguments: Vec<_> = arguments.collect::<Option<_>>()?;
-        Some(lookup_placeholder((data_type, scope, region, arguments)))
+        Some(HoleKind::Lookup.distinct_hole(data_type, (scope, region, arguments)))
     }
 }

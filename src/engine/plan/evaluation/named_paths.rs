@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 
 use gantrycd_base::files::normalize;
 use gantrycd_inputs::project::NodeId;
-use gantrycd_language::eval::{TextPattern, Value};
+use gantrycd_language::eval::Value;
 use gantrycd_language::syntax::{Expression, ExpressionKind};
 
 use super::Evaluation;
@@ -73,7 +73,7 @@ fn add_module(evaluation: &Evaluation, node: NodeId, texts: &mut BTreeSet<String
 /// expression's value is unknown, as in a branch of a conditional.
 fn add_strings(scope: &EvaluationScope, expression: &Expression, texts: &mut BTreeSet<String>) {
     if matches!(expression.kind, ExpressionKind::Template(_)) {
-        return add_pattern(&scope.pattern(expression), texts);
+        return add_value(&scope.evaluation.evaluate_in(scope, expression), texts);
     }
     for child in expression.children() {
         add_strings(scope, child, texts);
@@ -81,19 +81,10 @@ fn add_strings(scope: &EvaluationScope, expression: &Expression, texts: &mut BTr
 }
 
 fn add_value(value: &Value, texts: &mut BTreeSet<String>) {
-    let whole = value.as_text().map(TextPattern::from);
-    if let Some(pattern) = whole.or_else(|| value.pattern()) {
-        add_pattern(&pattern, texts);
-    }
-    value.children().for_each(|it| add_value(it, texts));
-}
-
-/// Adds the known part of a path, if it is absolute or leaves a directory.
-fn add_pattern(pattern: &TextPattern, texts: &mut BTreeSet<String>) {
-    let known = pattern.as_whole_text().or_else(|| {
-        let start = pattern.texts_around_gaps().next()?;
-        Some(start.rsplit_once('/')?.0)
-    });
-    let path = known.filter(|it| it.contains("../") || Path::new(it).is_absolute());
+    // Only a path that is absolute or leaves a directory matters, as far as it is known.
+    let directory = || Some(value.known_parts()?.start().rsplit_once('/')?.0);
+    let path = value.as_text().or_else(directory);
+    let path = path.filter(|it| it.contains("../") || Path::new(it).is_absolute());
     texts.extend(path.map(str::to_owned));
+    value.children().for_each(|it| add_value(it, texts));
 }

@@ -18,8 +18,7 @@ use std::path::Path;
 
 use gantrycd_inputs::config::{BackendConfig, MergedBlock};
 use gantrycd_inputs::project::{AddressGap, DEFAULT_WORKSPACE, StateAddress};
-use gantrycd_language::eval::{Marks, TextPattern, Type, Value, ValueEntry, value_to_json};
-use gantrycd_language::syntax::ExpressionKind;
+use gantrycd_language::eval::{Marks, Type, Value, ValueEntry, value_to_json};
 
 use crate::model::{ReadTarget, StackContext};
 
@@ -100,18 +99,15 @@ impl OutputSource {
         data: &BlockInstance,
     ) -> Option<StateAddress> {
         let mut location = self.read_location(evaluation, data)?;
-        let to_text = |pattern: Option<TextPattern>| {
-            Value::text(&pattern.unwrap_or_else(TextPattern::unknown).to_glob())
-        };
+        let to_glob = |value: &Value| Value::text(&value.to_partial_text().to_glob());
         if !location.workspace.is_known() {
-            location.workspace = to_text(evaluation.argument_pattern(data, "workspace"));
+            location.workspace = to_glob(&location.workspace);
         }
         if let Err(AddressGap::Arguments { unknown, .. }) = location.locate(stack) {
             let config = Some(&location.config).filter(|config| config.is_known())?;
             let entries = config.entries().iter().map(|entry| {
                 if unknown.contains(&&*entry.key) {
-                    let pattern = config_pattern(evaluation, data, &entry.key);
-                    ValueEntry::new(&entry.key, to_text(pattern))
+                    ValueEntry::new(&entry.key, to_glob(&entry.value))
                 } else {
                     entry.clone()
                 }
@@ -255,28 +251,6 @@ impl StateLocation {
         self.config = hide(&Value::object(entries.collect()).with_marks(self.config.marks));
         self.workspace = hide(&self.workspace);
     }
-}
-
-/// Returns the known parts of one entry in the `config` argument, or `None` unless `config` is an
-/// object literal that contains `key`.
-pub(super) fn config_pattern(
-    evaluation: &Evaluation,
-    data: &BlockInstance,
-    key: &str,
-) -> Option<TextPattern> {
-    let config = data.block.attribute("config")?;
-    let ExpressionKind::Object(entries) = &config.value.kind else {
-        return None;
-    };
-    let entry = entries
-        .iter()
-        .rfind(|entry| entry.key.literal().is_some_and(|(name, _)| name == key))?;
-    Some(evaluation.pattern_in(
-        data.module_instance,
-        &data.repetition,
-        config.file,
-        &entry.value,
-    ))
 }
 
 /// Builds the `remote` backend `config` that is equivalent to a `tfe_outputs` block. The hostname

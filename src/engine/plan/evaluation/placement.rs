@@ -196,19 +196,10 @@ impl<'a> Evaluation<'a> {
     /// reveals the account in `"arn:aws:iam::111122223333:role/${var.role}"`.
     fn nested_glob(&self, provider: &BlockInstance, keyword: &str, name: &str) -> Value {
         let value = self.nested_argument(provider, keyword, name);
-        if !value.is_known()
-            && let [(file, nested)] = &provider.block.blocks(keyword)[..]
-            && let Some(argument) = nested.body.attribute(name)
-        {
-            let pattern = self.pattern_in(
-                provider.module_instance,
-                &provider.repetition,
-                file,
-                argument,
-            );
-            return Value::text(&pattern.to_glob()).with_marks(value.marks);
+        match value.known_parts() {
+            Some(text) => Value::text(&text.to_glob()).with_marks(value.marks),
+            None => value,
         }
-        value
     }
 
     /// Returns one part of a provider configuration's placement, ignoring the `scopes` setting. A

@@ -67,7 +67,10 @@ impl Evaluation<'_> {
         }
         let mut patterns = Vec::new();
         for (instance, repetition) in list_block_instances(self, node, file, block) {
-            let glob = |path| self.pattern_in(instance, &repetition, file, path).to_glob();
+            let glob = |path| {
+                let value = self.evaluate_expression(instance, &repetition, file, path);
+                value.to_partial_text().to_glob()
+            };
             patterns.extend(calls.iter().map(|call| {
                 // `fileset` takes a directory and a glob.
                 let count = if call.name.text.ends_with("fileset") {

@@ -20,11 +20,11 @@ use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::{ResourceType, RowAttributes, StateRow};
 use gantrycd_inputs::project::{DEFAULT_WORKSPACE, INVENTORY_DIRECTORY, StateAddress};
 use gantrycd_inputs::settings::label_directory;
-use gantrycd_language::eval::{TextPattern, Value, ValueEntry};
+use gantrycd_language::eval::{PartialText, Value, ValueEntry};
 
 use crate::model::{PossibleRead, StackContext, Uncertainty};
 
-use super::output_sources::{OutputSource, StateLocation, config_pattern};
+use super::output_sources::{OutputSource, StateLocation};
 use super::{BlockInstance, Evaluation};
 
 /// Fills in the unknown arguments of `location` from the data source's entry in the state. Returns
@@ -52,10 +52,7 @@ pub(super) fn complete_from_state(
         completed.backend = Value::text(OverlapType::recorded_reference(recorded, "backend")?);
     }
     if !location.workspace.is_known() {
-        completed.workspace = confirm(
-            read_recorded_workspace(recorded)?,
-            evaluation.argument_pattern(data, "workspace"),
-        )?;
+        completed.workspace = confirm(read_recorded_workspace(recorded)?, &location.workspace)?;
     }
     let mut entries = Vec::new();
     if !location.config.is_known() {
@@ -63,9 +60,7 @@ pub(super) fn complete_from_state(
     }
     for entry in location.config.entries() {
         let value = match completed.config.entry_value(&entry.key) {
-            Some(old) if !entry.value.is_wholly_known() => {
-                confirm(old.clone(), config_pattern(evaluation, data, &entry.key))?
-            }
+            Some(old) if !entry.value.is_wholly_known() => confirm(old.clone(), &entry.value)?,
             _ => entry.value.clone(),
         };
         entries.push(ValueEntry::new(&entry.key, value));
@@ -109,7 +104,7 @@ fn find_recorded_state(stack: &StackContext, row: &StateRow) -> Option<StateAddr
     if let StateAddress::Remote(values) = &mut state
         && let [_, server, ..] = &mut **values
     {
-        *server = TextPattern::unknown().to_glob().into();
+        *server = PartialText::unknown().to_glob().into();
     }
     Some(state)
 }
@@ -134,13 +129,10 @@ fn read_recorded_workspace(recorded: &RowAttributes) -> Option<Value> {
     }))
 }
 
-/// Returns the recorded value, unless it contradicts `pattern`, the known parts of the current
-/// expression.
-fn confirm(recorded: Value, pattern: Option<TextPattern>) -> Option<Value> {
-    match (recorded.as_text(), pattern) {
-        (Some(text), Some(pattern)) if !pattern.may_match(text) => None,
-        _ => Some(recorded),
-    }
+/// Returns the recorded value, unless it contradicts the known parts of the `current` one.
+fn confirm(recorded: Value, current: &Value) -> Option<Value> {
+    let text = recorded.as_text();
+    (text.is_none_or(|it| current.to_partial_text().may_match(it))).then_some(recorded)
 }
 
 /// Rebuilds the backend `config` entries from a data source's attributes in the state. For

@@ -10,7 +10,7 @@
 //! The VPC's ID flows into the subnet's `vpc_id`, so an apply that replaces the VPC also replaces
 //! the subnet.
 //!
-//! `aws_vpc.main.id` evaluates to the ID in the state, followed by an [opaque](Value::opaque)
+//! `aws_vpc.main.id` evaluates to the ID in the state, followed by an [opaque](Value::is_opaque)
 //! marker that identifies the resource. The same evaluation thus stays valid whether or not the
 //! planner later finds that the VPC is replaced. The ID comes first because it determines the
 //! element order in a set.
@@ -22,7 +22,7 @@ use gantrycd_identity::mention::ID_ATTRIBUTES;
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::{Address, Mode, ResourceType, StateRow};
 use gantrycd_inputs::project::RowId;
-use gantrycd_language::eval::Value;
+use gantrycd_language::eval::{Traced, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::{BlockInstance, Evaluation};
@@ -74,7 +74,7 @@ impl<'a> RecordedReferences<'a> {
         let id = id.unwrap_or_default();
         let mut read_ids = self.read_ids.borrow_mut();
         read_ids.push((address, id.len()));
-        Value::opaque_after(id, &(read_ids.len() - 1).to_string())
+        Value::traced(id, &(read_ids.len() - 1).to_string())
     }
 
     fn read_result(&self, address: &Address, attribute: &str) -> Option<Value> {
@@ -126,11 +126,16 @@ impl<'a> Evaluation<'a> {
     /// Finds the resource whose ID a value contains. Returns `None` unless the value is a string
     /// containing exactly one resource's ID.
     pub(crate) fn find_id_reference(&self, value: &Value) -> Option<IdReference> {
-        let [before, name, after] = value.split_opaque()?;
+        let Traced {
+            before,
+            name,
+            after,
+            peers,
+        } = value.as_traced()?;
         let read_ids = self.recorded_references.as_ref()?.read_ids.borrow();
         let find = |name: &str| read_ids.get(name.parse::<usize>().ok()?);
-        let (resource, length) = find(name)?;
-        let peers = value.opaque_peers().filter_map(find);
+        let (resource, length) = find(&name)?;
+        let peers = peers.iter().filter_map(|it| find(it));
         Some(IdReference {
             resource: resource.clone(),
             is_whole: before.len() == *length && after.is_empty(),

@@ -10,6 +10,7 @@
 //! The second name evaluates to `jobs-failed`, because providers preserve configured strings. It
 //! would be unknown if the first block had `ignore_changes = [name]`.
 
+use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::{InstanceKey, Mode, ResourceType, SensitiveAttributes};
 use gantrycd_inputs::config::{META_ARGUMENTS, MergedBlock};
@@ -198,6 +199,12 @@ impl Evaluation<'_> {
             _ if attribute == "tags" && mode == Some(Mode::Managed) => recorded_tags(&value),
             ValueData::Object(_) | ValueData::Partial(..) if is_kept_whole(resource, attribute) => {
                 value
+            }
+            ValueData::Unknown(_)
+                if (resource.base().block().label())
+                    .is_some_and(|it| is_name_argument(it, attribute)) =>
+            {
+                Value::unknown().with_known_parts(value.to_partial_text())
             }
             _ => Value::unknown(),
         }

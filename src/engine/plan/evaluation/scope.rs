@@ -11,6 +11,7 @@ use std::sync::Arc;
 use gantrycd_base::files::{clean_path, is_encrypted, path_text};
 use gantrycd_base::limits::Limit;
 use gantrycd_base::text::{Source, Span};
+use gantrycd_identity::mention::Guess;
 use gantrycd_identity::{InstanceKey, Mode};
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::project::{NodeId, is_local, normalize};
@@ -18,7 +19,9 @@ use gantrycd_inputs::settings::Tool;
 use gantrycd_language::eval::{
     Budget, Location, Marks, ResolvedReference, Scope, Value, ValueEntry,
 };
+use gantrycd_language::syntax::Expression;
 
+use super::holes::name_hole;
 use crate::model::UnknownReference;
 
 use super::instances::Repetition;
@@ -100,6 +103,14 @@ impl Scope for EvaluationScope<'_> {
             ),
             _ => None,
         }
+    }
+
+    fn name_hole(&self, expression: &Expression, is_secret: bool) -> Option<String> {
+        Some(name_hole(self, expression, is_secret))
+    }
+
+    fn has_opaque_inputs(&self) -> bool {
+        self.evaluation.guess == Some(Guess::EqualInputs)
     }
 
     fn fill_hole(&self, span: Span) -> Option<Value> {

@@ -25,11 +25,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use gantrycd_base::cache::Digest;
-use gantrycd_identity::placeholder::placeholder;
 use gantrycd_identity::{Address, CLOUDS, PlacementPart, ProviderRules, StateRow};
 use gantrycd_inputs::config::{ProviderRef, provider_name};
 use gantrycd_inputs::settings::ScopeSetting;
-use gantrycd_language::eval::value_to_json;
+use gantrycd_language::eval::{HoleKind, value_to_json};
 
 use crate::model::{Endpoint, EndpointProof, ProviderLogin, ScopeKey, ShownScope};
 
@@ -140,7 +139,7 @@ impl Evaluation<'_> {
             let rows = rows.filter(|row| recorded_scope(row).is_some());
             rows.map(|row| row.address.resource_type.clone()).collect()
         });
-        (!types.contains(resource_type)).then(|| placeholder(label).into())
+        (!types.contains(resource_type)).then(|| HoleKind::Label.hole(label).into())
     }
 
     /// Returns the scope revealed by the provider block or the state, ignoring the `scopes`

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use gantrycd_identity::{Identity, SENSITIVE};
 use gantrycd_inputs::state::RecordedRow;
+use gantrycd_language::eval::PartialText;
 use serde::{Deserialize, Serialize};
 
 use super::place::Place;
@@ -21,9 +22,8 @@ pub struct LookupName {
     /// Why the lookup is uncertain: the data source may have been removed, may search by other
     /// attributes, or may ask for a different object.
     pub uncertainty: Option<Uncertainty>,
-    /// The configured name as a template such as `${var.env}-pages`, if its only unknown parts are
-    /// root variables.
-    pub template: Option<ArcStr>,
+    /// The configured name, such as `<var.env>-pages`, if it has holes and all of them are inputs.
+    pub template: Option<PartialText>,
     /// Where the lookup happens, such as the account and region.
     pub place: Place,
 }

@@ -17,9 +17,9 @@ use gantrycd_identity::Realm;
 use gantrycd_identity::overlap::{
     ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule, RuleId,
 };
-use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_inputs::project::RowId;
 use gantrycd_inputs::published::PublishedOverlap;
+use gantrycd_language::eval::has_holes;
 use serde::{Deserialize, Serialize};
 
 use super::change::Action;
@@ -112,7 +112,7 @@ impl OverlapUse {
     /// Whether the key contains a user-defined scope label, which makes it meaningless to other
     /// repositories.
     pub fn has_label(&self) -> bool {
-        self.scope().is_some_and(|it| has_placeholder(&it.scope))
+        self.scope().is_some_and(|it| has_holes(&it.scope))
     }
 
     /// Whether the key contains a placeholder for a data source's result.

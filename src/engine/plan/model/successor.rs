@@ -13,13 +13,13 @@
 //! source still finds a queue afterwards, so the lookup doesn't break.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, OnceLock};
+use std::sync::OnceLock;
 
 use arcstr::ArcStr;
 use gantrycd_identity::naming::{hash_name, id_has_name, id_segments};
 use gantrycd_identity::{Address, IdHash};
 use gantrycd_inputs::project::RowId;
-use gantrycd_language::eval::TextPattern;
+use gantrycd_language::eval::PartialText;
 use index_vec::IndexSlice;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::{Deserialize, Serialize};
@@ -35,24 +35,14 @@ pub struct Successor {
     pub resource_type: ArcStr,
     /// The new resource's address, or `None` if its block's instances are unknown.
     pub address: Option<Address>,
-    pub(crate) name: SuccessorName,
+    /// A name with holes for inputs only matches a lookup with the same holes, whereas anonymous holes
+    /// match anything. One block can produce several successors, one for each kind of evidence.
+    pub(crate) name: PartialText,
     pub place: Place,
     /// The hashed name of the parent object within which the successor's name is unique.
     pub parent: Option<IdHash>,
     /// Why the object may end up with a different name, or may not be created at all.
     pub uncertainty: Option<Uncertainty>,
-}
-
-/// What is known about a successor's name. One block can produce several successors, one for each
-/// kind of evidence.
-#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(crate) enum SuccessorName {
-    Known(Arc<str>),
-    /// The name is unknown, but a data source with the same [`LookupName::template`] looks up the
-    /// same name.
-    Template(ArcStr),
-    /// The name is only partly known.
-    Pattern(TextPattern),
 }
 
 /// Returns the resource types of the identified objects that the next apply removes. Only these
@@ -91,29 +81,26 @@ impl SuccessorIndex {
         let mut patterns = Vec::new();
         for (position, successor) in all.iter().enumerate() {
             let mut add = |key| index.by_name.entry(key).or_default().push(position);
-            match &successor.name {
-                SuccessorName::Known(name) => {
+            match successor.name.as_whole_text() {
+                Some(name) => {
                     add(last_segment(name));
                     add(hash_name(name));
                 }
-                SuccessorName::Template(template) => add(template.to_string()),
-                SuccessorName::Pattern(pattern) => {
-                    let mut pattern = pattern.clone();
+                None if successor.name.only_needs_inputs() => add(String::from(&*successor.name)),
+                None => {
+                    let mut pattern = successor.name.clone();
                     pattern.make_lowercase();
                     patterns.push((position, pattern));
                 }
             }
         }
         let mut counts = FxHashMap::<&str, usize>::default();
-        for part in patterns
-            .iter()
-            .flat_map(|(_, pattern)| pattern.known_parts())
-        {
+        for part in patterns.iter().flat_map(|(_, pattern)| pattern.texts()) {
             *counts.entry(part).or_default() += 1;
         }
         for (position, pattern) in &patterns {
             let part = pattern
-                .known_parts()
+                .texts()
                 .min_by_key(|part| counts[part])
                 .unwrap_or_default();
             index
@@ -164,7 +151,7 @@ impl Successors {
     pub fn find(&self, wanted: &LookupName) -> Vec<&Successor> {
         let index = self.by_name.get_or_init(|| SuccessorIndex::new(&self.all));
         let candidates = index.find(wanted).into_iter().map(|at| &self.all[at]);
-        candidates.filter(|it| it.name.may_match(wanted)).collect()
+        candidates.filter(|it| it.may_match(wanted)).collect()
     }
 
     /// Returns the successors with a known name and address but no row. Rows that exist only to
@@ -173,7 +160,7 @@ impl Successors {
         let rows = rows.iter().filter(|row| !row.has_only_keys());
         let rows: FxHashSet<_> = rows.map(|row| &row.address).collect();
         let unplanned = self.all.iter().filter(|successor| {
-            matches!(successor.name, SuccessorName::Known(_))
+            successor.name.as_whole_text().is_some()
                 && successor
                     .address
                     .as_ref()
@@ -198,25 +185,20 @@ fn last_segment(name: &str) -> String {
         .to_ascii_lowercase()
 }
 
-impl SuccessorName {
-    /// A completely unknown name.
-    pub(crate) fn any() -> Self {
-        Self::Pattern(TextPattern::unknown())
-    }
-
+impl Successor {
     /// Whether a lookup of `wanted` may find the successor. For a consumer in another repository,
     /// we may only know a hash of the name.
     pub(crate) fn may_match(&self, wanted: &LookupName) -> bool {
-        match self {
-            Self::Known(name) => id_has_name(&wanted.text, name) || wanted.text == hash_name(name),
-            Self::Template(template) => wanted.template.as_ref() == Some(template),
-            Self::Pattern(pattern) => may_be_named(&wanted.text, pattern),
+        match self.name.as_whole_text() {
+            Some(name) => id_has_name(&wanted.text, name) || wanted.text == hash_name(name),
+            None if self.name.only_needs_inputs() => wanted.template.as_ref() == Some(&self.name),
+            None => may_be_named(&wanted.text, &self.name),
         }
     }
 }
 
 /// Whether `id` may end with a partly known name. Use [`id_has_name`] for a fully known one.
-pub(crate) fn may_be_named(id: &str, name: &TextPattern) -> bool {
+pub(crate) fn may_be_named(id: &str, name: &PartialText) -> bool {
     let id = id.trim_end_matches('.').to_ascii_lowercase();
     let mut name = name.clone();
     name.make_lowercase();

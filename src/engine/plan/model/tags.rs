@@ -10,7 +10,7 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use gantrycd_identity as identity;
 use gantrycd_identity::{SENSITIVE, TagScheme};
-use gantrycd_language::eval::{Location, ValueOrigin};
+use gantrycd_language::eval::{Location, PartialText, Value, ValueOrigin};
 
 use super::unknown_reference::UnknownReference;
 
@@ -20,8 +20,8 @@ pub struct Tag {
     pub value: ResolvedTagValue,
     /// The location of the key, including its quotes.
     pub key: Option<Location>,
-    /// The expression that computes an unknown or sensitive value.
-    pub(crate) unknown_origin: Option<Box<ValueOrigin>>,
+    /// An unknown or sensitive value that an expression computes.
+    pub(crate) computed: Option<Box<Value>>,
     /// A value from a file outside the repository. It is treated as unknown, and never shown.
     pub external_text: Option<Arc<str>>,
 }
@@ -74,7 +74,7 @@ impl Tag {
         Self {
             value,
             key: None,
-            unknown_origin: None,
+            computed: None,
             external_text: None,
         }
     }
@@ -108,8 +108,14 @@ impl Tag {
     pub fn origin(&self) -> Option<&ValueOrigin> {
         match &self.value {
             ResolvedTagValue::Text(_, origin) => origin.as_ref(),
-            _ => self.unknown_origin.as_deref(),
+            _ => self.computed.as_ref()?.origin.as_ref(),
         }
+    }
+
+    /// Returns the value as far as it is known.
+    pub fn partial_text(&self) -> Option<PartialText> {
+        let known_parts = || self.computed.as_ref()?.known_parts().cloned();
+        self.text().map(PartialText::from).or_else(known_parts)
     }
 
     /// Whether this identity tag declares that its resource has no identity. Returns `None` if the

@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_identity::{Address, CLOUDS, Mode};
 use gantrycd_inputs::config::MergedBlock;
-use gantrycd_language::eval::TextPattern;
+use gantrycd_language::eval::PartialText;
 
 use super::fingerprints::first_unread_call;
 use crate::evaluation::{BlockInstance, Evaluation, Evaluations, InstanceId};
@@ -25,7 +25,7 @@ use crate::predict::{is_plain_name, with_evaluations};
 
 /// Fully or partly known strings, keyed by the name of their argument or variable.
 #[derive(Default)]
-pub(super) struct KnownTexts(BTreeMap<String, TextPattern>);
+pub(super) struct KnownTexts(BTreeMap<String, PartialText>);
 
 impl KnownTexts {
     /// Collects the arguments that name a resource's object.
@@ -38,7 +38,7 @@ impl KnownTexts {
     fn add_arguments(&mut self, evaluation: &Evaluation, instance: &BlockInstance, prefix: &str) {
         for name in instance.block.provider_arguments() {
             if selects_objects(instance.block, &name)
-                && let Some(text) = evaluation.argument_pattern(instance, &name)
+                && let Some(text) = evaluation.argument_text(instance, &name)
             {
                 self.0.insert(format!("{prefix}{name}"), text);
             }

@@ -19,9 +19,9 @@ use std::hash::{BuildHasher, Hash};
 
 use gantrycd_identity::naming::id_segments;
 use gantrycd_identity::overlap::OverlapRole;
-use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_identity::{Address, Identity, Mode};
 use gantrycd_inputs::project::{ModuleTree, NodeId, RowId};
+use gantrycd_language::eval::has_holes;
 use rustc_hash::FxBuildHasher;
 use serde::{Deserialize, Serialize};
 
@@ -202,7 +202,7 @@ impl Stack {
             // state.
             if let Some(claim) = row.recorded_claim().or(row.planned_claim()) {
                 add(MoveFingerprint::for_identity(&row.address, claim));
-                if has_placeholder(&claim.id) {
+                if has_holes(&claim.id) {
                     add(MoveFingerprint::for_name(&row.address, &claim.id));
                 }
             }

@@ -16,11 +16,10 @@ use std::cell::{LazyCell, OnceCell, RefCell};
 use std::rc::Rc;
 
 use gantrycd_identity::overlap::{KeyInput, KeyValues, ListEntry, OverlapRule, OverlapType};
-use gantrycd_identity::placeholder::{has_lookup_placeholder, has_placeholder};
 use gantrycd_identity::{Address, Mode, ModulePath, ResourceType};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::RowId;
-use gantrycd_language::eval::{Value, ValueEntry};
+use gantrycd_language::eval::{HoleKind, Value, ValueEntry, has_hole_of, has_holes};
 use index_vec::IndexSlice;
 use rustc_hash::FxHashMap;
 
@@ -127,7 +126,7 @@ impl<'a> StackConfiguration<'a> {
     ) -> Option<KeyValues<'v>> {
         let [_, without_defaults] = self.resolving();
         let values = read_argument(without_defaults, address, path);
-        (!values.iter().flatten().any(|text| has_placeholder(text))).then_some(values)
+        (!values.iter().flatten().any(|text| has_holes(text))).then_some(values)
     }
 
     pub(crate) fn argument<'v>(&self, address: &Address, path: &str) -> KeyValues<'v> {
@@ -271,7 +270,7 @@ impl<'a> StackConfiguration<'a> {
     /// Evaluates an argument that depends on a data source, substituting a placeholder derived from
     /// the data source's query for its result. Returns `None` if no such placeholder appears in the
     /// value.
-    pub(super) fn argument_with_lookup_placeholders<'v>(
+    pub(super) fn argument_with_lookup_holes<'v>(
         &self,
         block: &MergedBlock,
         address: &Address,
@@ -283,12 +282,12 @@ impl<'a> StackConfiguration<'a> {
         }
         let evaluation = self
             .questioning
-            .get_or_init(|| self.evaluations.with_defaults.with_lookup_placeholders());
+            .get_or_init(|| self.evaluations.with_defaults.with_lookup_holes());
         let values = read_argument(evaluation, address, path);
         values
             .iter()
             .flatten()
-            .any(|text| has_lookup_placeholder(text))
+            .any(|text| has_hole_of(HoleKind::Lookup, text))
             .then_some(values)
     }
 }

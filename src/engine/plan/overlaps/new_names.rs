@@ -12,7 +12,7 @@
 //! can own. Names only collide within one *realm*, an optional tag value that separates
 //! environments such as emulators.
 //!
-//! To make such names comparable, we substitute a placeholder for each unknown part that is
+//! To make such names comparable, we leave a hole for each unknown part that is
 //! guaranteed to be equal within the stack: the account or region of a single provider
 //! configuration, or a single expression in a single module instance.
 
@@ -24,10 +24,9 @@ use std::sync::Arc;
 use gantrycd_identity::overlap::{
     KeyInput, KeyValues, OverlapEffect, OverlapRole, OverlapRule, OverlapType,
 };
-use gantrycd_identity::placeholder::{UNKNOWN_PART, UNSET_LOCATION, placeholder};
 use gantrycd_identity::{Address, IdentityRegistry, Mode, PlacementPart, ResourceType, StateRow};
 use gantrycd_inputs::project::ResourceId;
-use gantrycd_language::eval::{Type, Value};
+use gantrycd_language::eval::{Hole, HoleKind, Type, Value};
 use rustc_hash::FxHashMap;
 
 use crate::evaluation::{BlockInstance, BlockInstances, InstanceId, PlacedProvider, PlannedObject};
@@ -145,7 +144,7 @@ impl StackConfiguration<'_> {
     }
 }
 
-/// Tracks which parts of a name were replaced with placeholders.
+/// Tracks which parts of a name are holes.
 #[derive(Clone, Copy, Default)]
 struct UnknownParts {
     scope: bool,
@@ -154,7 +153,7 @@ struct UnknownParts {
     argument: bool,
 }
 
-/// Computes the unique names of one resource, substituting placeholders for unknown parts.
+/// Computes the unique names of one resource, with holes for unknown parts.
 struct NameReader<'a, 'c> {
     configuration: &'a StackConfiguration<'c>,
     block: ResourceId,
@@ -284,8 +283,8 @@ impl<'a, 'c> NameReader<'a, 'c> {
             && let Some(code) = evaluation.invariant_argument_source(&self.resource, path)
         {
             self.mark(|unknown| unknown.argument = true);
-            let name = format!("{:x}", hash((&self.address.module, code)));
-            return values::known(Some(placeholder(&name)));
+            let hole = HoleKind::Other.distinct_hole("argument", (&self.address.module, code));
+            return values::known(Some(hole));
         }
         found
     }
@@ -312,11 +311,11 @@ impl<'a, 'c> NameReader<'a, 'c> {
             PlacementPart::Account => self.mark(|unknown| unknown.scope = true),
             PlacementPart::Region | PlacementPart::Zone if !self.provider.may_set_location => {
                 self.mark(|unknown| unknown.unset_location = true);
-                return Some(UNSET_LOCATION.into());
+                return Some(Hole::REGION.as_str().into());
             }
             _ => self.mark(|unknown| unknown.other_placement = true),
         }
-        Some(UNKNOWN_PART.into())
+        Some(Hole::SCOPE.as_str().into())
     }
 
     fn mark(&self, change: impl FnOnce(&mut UnknownParts)) {

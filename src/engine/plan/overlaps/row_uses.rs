@@ -26,9 +26,6 @@ use gantrycd_identity::overlap::{
     KeyInput, KeySource, KeyValues, ListEntry, OverlapEffect, OverlapKey, OverlapRole, OverlapRule,
     OverlapType, RuleId,
 };
-use gantrycd_identity::placeholder::{
-    UNKNOWN_PART, has_lookup_placeholder, has_placeholder, placeholder,
-};
 use gantrycd_identity::template::as_flag;
 use gantrycd_identity::{
     Address, IdHash, OnConflict, PlacementPart, ProviderRules, ResourceType, SENSITIVE, find_ids,
@@ -37,6 +34,7 @@ use gantrycd_inputs::project::RowId;
 use gantrycd_inputs::published::PublishedOverlap;
 use gantrycd_inputs::state::RecordedRow;
 use gantrycd_inputs::state::saved_plan::ResourceChange;
+use gantrycd_language::eval::{Hole, HoleKind, has_hole_of, has_holes};
 use smallvec::SmallVec;
 
 use super::configuration::may_ignore_list;
@@ -206,13 +204,13 @@ impl<'a> RowReader<'a, '_> {
                 return source(input);
             }
             scope.set(source(input).into_iter().next().flatten());
-            values::known(Some(UNKNOWN_PART))
+            values::known(Some(Hole::SCOPE.as_str()))
         });
         let scope = self
             .declared_label()
             .map(Into::into)
             .or(scope.take())
-            .filter(|it| is_slot || has_placeholder(it))?;
+            .filter(|it| is_slot || has_holes(it))?;
         Some(KeyScope {
             scope: scope.into(),
             unscoped_key: if is_slot { keys.first().copied() } else { None },
@@ -224,7 +222,7 @@ impl<'a> RowReader<'a, '_> {
     fn declared_label(&self) -> Option<String> {
         self.provider.endpoint()?;
         let value = self.placement(PlacementPart::Declared).pop()??;
-        (!self.provider.behavior.is_scope_id(&value)).then(|| placeholder(&value))
+        (!self.provider.behavior.is_scope_id(&value)).then(|| HoleKind::Label.hole(&value))
     }
 
     fn is_scope(&self, input: KeyInput) -> bool {
@@ -596,7 +594,11 @@ impl<'a> RowReader<'a, '_> {
         let configured = || Some(self.configuration?.argument(self.row.address, path));
         let planned = self.argument_in_plan(path).filter(|it| !it.contains(&None));
         let found = planned.or_else(configured).unwrap_or_else(values::unknown);
-        if found.iter().flatten().any(|it| has_lookup_placeholder(it)) {
+        if found
+            .iter()
+            .flatten()
+            .any(|it| has_hole_of(HoleKind::Lookup, it))
+        {
             self.has_lookup.set(true);
         }
         found

@@ -15,7 +15,7 @@ use std::cell::LazyCell;
 
 use gantrycd_identity::naming::id_has_name;
 use gantrycd_identity::overlap::{OverlapRole, OverlapType};
-use gantrycd_identity::placeholder::last_name;
+use gantrycd_identity::partial_id::last_name;
 use gantrycd_identity::{Address, IdSource, Mode, PlacementPart, ResourceType, StateRow};
 use gantrycd_inputs::project::RowId;
 use gantrycd_language::eval::Value;

@@ -251,7 +251,7 @@ impl ComparedBlock<'_> {
         let evaluation = self.evaluation;
         let resource = &self.resource;
         if self.proof == NameProof::KnownParts
-            && let Some(pattern) = evaluation.argument_pattern(resource, name.argument)
+            && let Some(pattern) = evaluation.argument_text(resource, name.argument)
             // With no known text, the value may be null, which selects the default.
             && pattern.has_text()
         {
@@ -260,7 +260,7 @@ impl ComparedBlock<'_> {
         let value = evaluation.argument_or_blocks(resource, name.argument);
         if value.is_null()
             && let Some(argument) = name.prefix_argument()
-            && let Some(prefix) = evaluation.argument_pattern(resource, argument)
+            && let Some(prefix) = evaluation.argument_text(resource, argument)
             && !evaluation.argument(resource, argument).is_null()
         {
             // A different prefix proves no replacement if the provider can rename the object.

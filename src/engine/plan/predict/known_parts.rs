@@ -7,20 +7,20 @@
 use std::cell::RefCell;
 use std::sync::Arc;
 
-use gantrycd_identity::placeholder::{UNKNOWN_PART, has_placeholder};
-use gantrycd_identity::shown_id::{ShownId, lacks_id};
+use gantrycd_identity::shown_id::{lacks_id, show_id};
 use gantrycd_identity::shown_key::ShownKey;
 use gantrycd_identity::{
     Address, IdentityRegistry, Mode, NoIdentity, PlacementPart, ProviderRules, ResourceType,
     RowAttributes,
 };
 use gantrycd_inputs::project::ResourceId;
+use gantrycd_language::eval::{Hole, HoleKind, PartialText, Value, has_holes};
 
 use super::written_names::list_key_arguments;
 use super::{Planner, with_evaluations, with_planner};
 use crate::evaluation::{
     BlockInstance, BlockInstances, Evaluation, Instance, InstanceId, PlannedObject, Repetition,
-    has_id_attribute, spell_argument,
+    has_id_attribute,
 };
 use crate::model::StackContext;
 
@@ -41,7 +41,7 @@ pub struct KnownParts {
 #[derive(PartialEq)]
 pub enum KnownId {
     /// The distinct IDs of the block's instances. Never empty.
-    Forms(Vec<ShownId>),
+    Forms(Vec<PartialText>),
     /// The resource has an ID, but we don't know its form.
     WithoutForm,
     /// Only the state can show whether the resource has an ID.
@@ -218,7 +218,7 @@ fn find_id<'a>(
     for instance in &list_instances(evaluation, stack, id, only) {
         let placement = |part| spell_placement(evaluation, instance, part);
         let arguments = |path: &str| spell_argument(evaluation, instance, path);
-        let form = ShownId::new((mode, resource_type), &arguments, &placement);
+        let form = show_id((mode, resource_type), &arguments, &placement);
         forms.extend(form.filter(|it| !forms.contains(it)));
     }
     match has_id {
@@ -249,13 +249,37 @@ fn find_keys<'a>(
     keys
 }
 
+/// Returns the argument at `path` for a hover, or `None` if it isn't set. `evaluation` must be an
+/// inspection, or secrets would be shown.
+fn spell_argument(
+    evaluation: &Evaluation,
+    instance: &BlockInstance,
+    path: &str,
+) -> Option<PartialText> {
+    let value = evaluation.argument_at(instance, path);
+    let is_empty = value.is_collection() && value.children().next().is_none();
+    if value.is_null() || value.as_text() == Some("") || is_empty && value.is_wholly_known() {
+        return None;
+    }
+    let elements = value.elements().iter().map(Value::to_visible_text);
+    let text = match elements.collect::<Option<Vec<_>>>() {
+        Some(texts) if !texts.is_empty() && !value.is_sensitive() => texts.join(", ").into(),
+        _ => value.to_partial_text(),
+    };
+    Some(text.map_holes(|hole| match hole {
+        Hole::ANONYMOUS => HoleKind::Other.hole(path),
+        // Instances that look the same are only shown once.
+        _ => HoleKind::Other.hole(&hole.name()),
+    }))
+}
+
 fn spell_placement(
     evaluation: &Evaluation,
     instance: &BlockInstance,
     part: PlacementPart,
 ) -> Option<String> {
     let known = evaluation.placement(&*evaluation.placed_provider(instance)?, part)?;
-    (!has_placeholder(&known)).then(|| known.to_string())
+    (!has_holes(&known)).then(|| known.to_string())
 }
 
 /// Finds what keeps us from predicting the ID that the provider gives a resource, if anything.
@@ -282,7 +306,7 @@ fn find_missing_in_id<'a>(
                 return None;
             }
             unknown.borrow_mut().push(part);
-            Some(Arc::from(UNKNOWN_PART))
+            Some(Arc::from(Hole::SCOPE.as_str()))
         })
     };
     let behavior = ProviderRules::for_type(resource_type).behavior;

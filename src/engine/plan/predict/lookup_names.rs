@@ -19,6 +19,7 @@ use std::sync::Arc;
 use gantrycd_identity::naming::{SCOPE_ARGUMENTS, SEARCH_ARGUMENTS, id_has_name, id_segments};
 use gantrycd_identity::{Address, IdSource, Identity, Mode, SENSITIVE};
 use gantrycd_inputs::state::RecordedRow;
+use gantrycd_language::eval::PartialText;
 
 use crate::evaluation::{BlockInstance, BlockInstances, Evaluation, Evaluations, Repetition};
 use crate::model::{IdentityAfter, LookupName, ResolvedRow, Uncertainty, may_be_named};
@@ -107,15 +108,16 @@ impl Planner<'_> {
         let (argument, name) = name_argument(evaluation, &instance)?;
         let resource = object.address.to_string();
         let Some(name) = name.to_visible_text() else {
-            let unknown = unknown_name(self.evaluations, &instance, (&resource, &argument));
+            let (name, uncertainty) =
+                unknown_name(self.evaluations, &instance, (&resource, &argument));
             let names = [object.recorded(&argument), Some(object.id())];
             let may_ask = names
                 .into_iter()
                 .flatten()
-                .any(|name| may_be_named(name, &unknown.pattern));
+                .any(|it| may_be_named(it, &name));
             return (may_ask || object.hides_name(&argument)).then(|| LookupName {
-                template: unknown.template,
-                ..object.uncertain_name(unknown.uncertainty)
+                template: Some(name).filter(PartialText::only_needs_inputs),
+                ..object.uncertain_name(uncertainty)
             });
         };
         let uncertainty = if object.has_name(&argument, &name) {

@@ -6,23 +6,16 @@
 //! data "aws_s3_bucket" "pages" { bucket = "${local.prefix}-pages" }
 //! ```
 //!
-//! If the variable is unknown, the name becomes the template `${var.env}-shop-pages`. That is
+//! If the variable is unknown, the name evaluates to `<var.env>-shop-pages`. That is
 //! enough to rule out most buckets, and to compare the name with a *successor*: a new object that
 //! the data source may find instead of a removed one.
 
 use arcstr::ArcStr;
 use gantrycd_identity::naming::is_name_argument;
-use gantrycd_language::eval::{TextPattern, Value};
-use gantrycd_language::syntax::{Expression, ExpressionKind, TemplatePart};
+use gantrycd_language::eval::{PartialText, Value};
 
-use crate::evaluation::{
-    BlockInstance, Evaluation, EvaluationScope, Evaluations, InstanceId, ModuleSymbol,
-};
+use crate::evaluation::{BlockInstance, Evaluation, Evaluations};
 use crate::model::Uncertainty;
-
-/// The maximum number of expressions to visit when building a template. This also stops cycles
-/// between locals.
-const MAX_TEMPLATE_EXPRESSIONS: usize = 64;
 
 /// Nouns that denote content rather than a name. An argument named after its type's last word is
 /// usually the name, like `bucket` in `aws_s3_bucket`, but `policy` in `aws_s3_bucket_policy` is a
@@ -64,110 +57,29 @@ pub(crate) fn name_argument(
         .min_by_key(|(name, _)| **name != *"name")
 }
 
-/// What the configuration reveals about a name whose value is unknown.
-pub(super) struct UnknownName {
-    pub pattern: TextPattern,
-    /// The name written like `${var.env}-pages`, if all of its unknown parts are root variables.
-    pub template: Option<ArcStr>,
-    pub uncertainty: Uncertainty,
-}
-
-/// Evaluates an unknown name without using variable defaults. `resource` is the address to show in
-/// messages.
+/// Evaluates a name without using variable defaults, and says why it is unknown. `resource` is the
+/// address to show in messages.
 pub(super) fn unknown_name(
     evaluations: &Evaluations,
     instance: &BlockInstance,
     (resource, argument): (&str, &str),
-) -> UnknownName {
-    let evaluation = evaluations.without_defaults;
-    let (template, first_variable) = write_template(evaluation, instance, argument);
-    let pattern = evaluation.argument_pattern(instance, argument);
-    UnknownName {
-        pattern: pattern.unwrap_or_else(TextPattern::unknown),
-        template,
-        uncertainty: match first_variable {
-            Some(variable) => Uncertainty::UnknownVariable(variable),
-            None => Uncertainty::UnknownArgument(format!("{resource}.{argument}").into()),
-        },
-    }
-}
-
-/// Renders a name as an [`UnknownName::template`], and also returns the first unknown root variable
-/// in it.
-pub(super) fn write_template(
-    evaluation: &Evaluation,
-    instance: &BlockInstance,
-    argument: &str,
-) -> (Option<ArcStr>, Option<ArcStr>) {
-    let mut writer = TemplateWriter {
-        text: String::new(),
-        first_variable: None,
-        expression_count: 0,
+) -> (PartialText, Uncertainty) {
+    let name = (evaluations.without_defaults.argument(instance, argument)).to_partial_text();
+    let uncertainty = match first_variable(&name) {
+        Some(variable) => Uncertainty::UnknownVariable(variable),
+        None => Uncertainty::UnknownArgument(format!("{resource}.{argument}").into()),
     };
-    let written = instance
-        .block
-        .attribute(argument)
-        .and_then(|name| writer.write(&evaluation.scope(instance, name.file), &name.value));
-    (written.map(|()| writer.text.into()), writer.first_variable)
+    (name, uncertainty)
 }
 
-/// Renders a name as a template, inlining known values and following locals and module inputs.
-struct TemplateWriter {
-    text: String,
-    first_variable: Option<ArcStr>,
-    expression_count: usize,
-}
-
-impl TemplateWriter {
-    /// Appends an expression to the template. Returns `None` if it can't be reduced to known text
-    /// and root variables.
-    fn write(&mut self, scope: &EvaluationScope, expression: &Expression) -> Option<()> {
-        self.expression_count += 1;
-        if self.expression_count > MAX_TEMPLATE_EXPRESSIONS {
-            return None;
-        }
-        let value = scope.evaluation.evaluate_in(scope, expression);
-        if value.is_known() {
-            self.text += &value.to_visible_text()?;
-            return Some(());
-        }
-        match &expression.kind {
-            ExpressionKind::Parenthesis(inner) => self.write(scope, inner),
-            ExpressionKind::Template(template) => {
-                template.parts.iter().try_for_each(|part| match part {
-                    TemplatePart::Literal(text, _) => {
-                        self.text += text;
-                        Some(())
-                    }
-                    TemplatePart::Interpolation(inner) => self.write(scope, inner),
-                    TemplatePart::If(..) | TemplatePart::For(_) => None,
-                })
-            }
-            ExpressionKind::Call(call) if call.name.text == "format" => {
-                let (format, arguments) = call.arguments.split_first()?;
-                let mut arguments = arguments.iter();
-                for (position, text) in format.literal()?.0.split('%').enumerate() {
-                    if position == 0 {
-                        self.text += text;
-                    } else {
-                        self.write(scope, arguments.next()?)?;
-                        self.text += text.strip_prefix('s')?;
-                    }
-                }
-                Some(())
-            }
-            _ => match scope.evaluation.find_symbol(scope.instance, expression)? {
-                (InstanceId::ROOT, ModuleSymbol::Variable(name)) => {
-                    self.text.extend(["${var.", &name, "}"]);
-                    self.first_variable
-                        .get_or_insert_with(|| name.as_str().into());
-                    Some(())
-                }
-                (instance, symbol) => {
-                    let definition = scope.evaluation.find_definition(instance, &symbol)?;
-                    self.write(&definition.scope(), &definition.argument.value)
-                }
-            },
-        }
-    }
+/// Returns the root variable that the first hole in a name comes from, if it does.
+pub(super) fn first_variable(name: &PartialText) -> Option<ArcStr> {
+    let hole = name.holes().next().filter(|it| it.is_input())?;
+    Some(
+        hole.name()
+            .strip_prefix("var.")?
+            .split(['.', ','])
+            .next()?
+            .into(),
+    )
 }

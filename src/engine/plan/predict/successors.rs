@@ -19,21 +19,20 @@ use gantrycd_identity::{Address, Mode, PlacementPart, ProviderRules};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::{NodeId, ResourceId, RowId};
 use gantrycd_inputs::state::RecordedRow;
+use gantrycd_language::eval::PartialText;
 use index_vec::IndexSlice;
 use rustc_hash::FxHashMap;
 
 use crate::evaluation::{
     BlockInstance, BlockInstances, Evaluation, Evaluations, Instance, PlannedObject,
 };
-use crate::model::{
-    Place, PlanReason, ResolvedRow, Successor, SuccessorName, Uncertainty, removed_types,
-};
+use crate::model::{Place, PlanReason, ResolvedRow, Successor, Uncertainty, removed_types};
 
 use super::Planner;
 use super::object_names::{name_argument, unknown_name};
 
 /// A name that a new object may get, and the reason if that is uncertain.
-type PossibleName = (SuccessorName, Option<Uncertainty>);
+type PossibleName = (PartialText, Option<Uncertainty>);
 
 /// Resource instances in the state, keyed by their address after applying `moved` blocks.
 type RecordsByAddress<'a> = FxHashMap<&'a Address, (&'a ResolvedRow, &'a RecordedRow)>;
@@ -97,9 +96,9 @@ impl Planner<'_> {
             let id = self.evaluations.find_resource(address)?;
             let instance = evaluation.resource_at(address)?;
             let (argument, _) = name_argument(evaluation, &instance)?;
-            let pattern = evaluation.argument_pattern(&instance, &argument)?;
+            let pattern = evaluation.argument_text(&instance, &argument)?;
             let is_current = !self.tree.nodes()[id.module_node].is_outdated;
-            is_current.then_some(SuccessorName::Pattern(pattern))
+            is_current.then_some(pattern.anonymized())
         };
         let find_uncertainty = |successor: &Successor| {
             let block = evaluation.resource_at(successor.address.as_ref()?)?.block;
@@ -193,28 +192,25 @@ impl Planner<'_> {
         let instance = find_instance(evaluation, id, address);
         let name = name_argument(evaluation, &instance);
         if let Some(name) = name.as_ref().and_then(|(_, name)| name.to_visible_text()) {
-            return vec![(SuccessorName::Known(name), None)];
+            return vec![(PartialText::from(&*name), None)];
         }
         if !self.evaluations.resource(id).is_complete() {
             return vec![(
-                SuccessorName::any(),
+                PartialText::unknown(),
                 Some(self.evaluations.explain_broken_block(id)),
             )];
         }
         let Some((argument, _)) = name else {
             return Vec::new();
         };
-        let unknown = unknown_name(self.evaluations, &instance, (resource, &argument));
+        let (name, uncertainty) = unknown_name(self.evaluations, &instance, (resource, &argument));
         let likely = self.evaluations.prove(Option::is_some, |evaluation| {
             let instance = find_instance(evaluation, id, address);
             evaluation.argument(&instance, &argument).to_visible_text()
         });
-        let likely = likely.map(SuccessorName::Known);
-        let likely = likely.or(unknown.template.map(SuccessorName::Template));
-        let possible = (
-            SuccessorName::Pattern(unknown.pattern),
-            Some(unknown.uncertainty),
-        );
+        let possible = (name.anonymized(), Some(uncertainty));
+        let likely = likely.as_deref().map(PartialText::from);
+        let likely = likely.or(Some(name).filter(PartialText::only_needs_inputs));
         likely
             .map(|name| (name, None))
             .into_iter()
@@ -249,7 +245,7 @@ impl Planner<'_> {
             let recorded = record.row.attributes.text(&argument).map(|name| &**name);
             let in_id = || id_segments(&row.recorded_claim()?.id).next_back();
             let name = recorded.or_else(in_id);
-            names.extend(name.map(|name| (SuccessorName::Known(name.into()), None)));
+            names.extend(name.map(|name| (name.into(), None)));
         }
         names
     }
@@ -291,7 +287,7 @@ pub(crate) fn successors_in_unread_modules(
         Some(Successor {
             resource_type: (*resource_type).into(),
             address: None,
-            name: SuccessorName::any(),
+            name: PartialText::unknown(),
             place: Place::default(),
             parent: None,
             uncertainty: Some(uncertainties.remove(resource_type)?),

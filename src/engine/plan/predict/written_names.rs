@@ -22,7 +22,7 @@ use gantrycd_inputs::project::ResourceId;
 use super::object_names::name_argument;
 use crate::evaluation::{Evaluation, Evaluations, Instance, PlannedObject as _, StackConfigReader};
 use crate::model::{Place, PlaceMatch, ScopeKey};
-use crate::predict::object_names::write_template;
+use crate::predict::object_names::first_variable;
 
 /// The maximum number of instances to evaluate per block.
 const MAX_INSTANCES: usize = 64;
@@ -31,7 +31,7 @@ const MAX_INSTANCES: usize = 64;
 pub struct WrittenName {
     pub block: ResourceId,
     pub address: Address,
-    /// The name, with unknown root variables written like `${var.env}`.
+    /// The name, which may have holes for inputs.
     name: Arc<str>,
     /// All arguments that distinguish objects of this type, including the name itself and, for
     /// example, a DNS record's zone.
@@ -41,7 +41,7 @@ pub struct WrittenName {
     place: Place,
     /// Whether the name is only unique within its scope, as opposed to globally.
     needs_scope: bool,
-    /// The account, project or subscription ID, or the placeholder for its label.
+    /// The account, project or subscription ID, or the hole for its label.
     pub scope: Option<Arc<str>>,
     /// The `scopes` key that would supply the unknown scope.
     pub missing_scope: Option<ScopeKey>,
@@ -203,12 +203,8 @@ impl NameReader<'_> {
         let (argument, name) = name_argument(evaluation, &instance)?;
         let (name, mut variable) = match name.to_visible_text() {
             Some(text) => (text, None),
-            None if evaluation
-                .argument_pattern(&instance, &argument)?
-                .has_text() =>
-            {
-                let (template, variable) = write_template(evaluation, &instance, &argument);
-                (template?.as_str().into(), variable)
+            None if let Some(text) = name.known_parts().filter(|it| it.only_needs_inputs()) => {
+                (Arc::from(&**text), first_variable(text))
             }
             // An entirely unknown name such as `var.name` is often shared by unrelated blocks.
             None => return None,

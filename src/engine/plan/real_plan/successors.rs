@@ -13,12 +13,11 @@ use gantrycd_identity::Address;
 use gantrycd_identity::naming::is_name_argument;
 use gantrycd_inputs::project::RowId;
 use gantrycd_inputs::state::saved_plan::ID_ATTRIBUTES;
+use gantrycd_language::eval::PartialText;
 use index_vec::IndexSlice;
 
 use crate::evaluation::PlannedObject;
-use crate::model::{
-    Action, Place, ResolvedRow, Successor, SuccessorName, Uncertainty, removed_types,
-};
+use crate::model::{Action, Place, ResolvedRow, Successor, Uncertainty, removed_types};
 
 use super::new_objects::ObjectResolver;
 
@@ -84,6 +83,8 @@ fn to_successor(
             .with_scope(&address.resource_type, object.scope()),
         parent: object.parent(),
         uncertainty: name.is_none().then(uncertainty),
-        name: name.map_or_else(SuccessorName::any, SuccessorName::Known),
+        name: name
+            .as_deref()
+            .map_or_else(PartialText::unknown, PartialText::from),
     })
 }

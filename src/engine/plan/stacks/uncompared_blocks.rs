@@ -11,7 +11,7 @@
 
 use gantrycd_identity::{Address, IdentityRegistry, Mode};
 use gantrycd_inputs::project::ResourceId;
-use gantrycd_language::eval::TextPattern;
+use gantrycd_language::eval::PartialText;
 
 use super::LazyStack;
 use crate::evaluation::{BlockInstance, Evaluation};
@@ -22,7 +22,7 @@ pub struct UncomparedBlock {
     pub block: ResourceId,
     pub gap: GapReason,
     /// The known parts of the object's name.
-    pub name: TextPattern,
+    pub name: PartialText,
 }
 
 impl LazyStack {
@@ -36,7 +36,7 @@ impl LazyStack {
 
     /// Returns the type and the known parts of the name of every resource block, whether or not it
     /// can be compared.
-    pub fn name_patterns(&self) -> &[(String, TextPattern)] {
+    pub fn name_patterns(&self) -> &[(String, PartialText)] {
         self.evaluate_once::<Vec<_>>(|evaluations| {
             let (evaluation, mut patterns) = (evaluations.likely(), Vec::new());
             for (id, node) in evaluations.tree.current_nodes() {
@@ -55,12 +55,12 @@ impl LazyStack {
 
 impl Stack {
     /// Returns the known parts of the name that the configuration sets for a resource's object.
-    pub fn find_object_name(&self, address: &Address) -> TextPattern {
+    pub fn find_object_name(&self, address: &Address) -> PartialText {
         let name = with_evaluations(self, |evaluations| {
             let evaluation = evaluations.likely();
             Some(read_name(evaluation, &evaluation.resource_at(address)?))
         });
-        name.flatten().unwrap_or_else(TextPattern::unknown)
+        name.flatten().unwrap_or_else(PartialText::unknown)
     }
 }
 
@@ -79,10 +79,10 @@ fn list_uncompared(stack: &Stack, registry: &IdentityRegistry) -> Option<Vec<Unc
     })
 }
 
-fn read_name(evaluation: &Evaluation, resource: &BlockInstance) -> TextPattern {
+fn read_name(evaluation: &Evaluation, resource: &BlockInstance) -> PartialText {
     let pattern = name_argument(evaluation, resource).and_then(|(argument, _)| {
         let is_name = is_plain_name(resource.block.base().block().label()?, &argument);
-        is_name.then(|| evaluation.argument_pattern(resource, &argument))?
+        is_name.then(|| evaluation.argument_text(resource, &argument))?
     });
-    pattern.unwrap_or_else(TextPattern::unknown)
+    pattern.unwrap_or_else(PartialText::unknown)
 }

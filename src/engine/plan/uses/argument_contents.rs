@@ -14,7 +14,7 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use gantrycd_identity::mention::{FoundId, IdFinder};
 use gantrycd_identity::naming::{id_segments, is_name_argument};
-use gantrycd_identity::placeholder::last_name;
+use gantrycd_identity::partial_id::last_name;
 use gantrycd_identity::{Address, IdHash, Mention, Mode, ResourceType};
 use gantrycd_language::eval::Value;
 

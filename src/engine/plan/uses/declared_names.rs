@@ -17,13 +17,12 @@ use arcstr::ArcStr;
 use gantrycd_identity::mention::{
     Guess, GuessedName, NameForm, OwnName, PlainName, ReferringType, TypeWords, WordHash,
 };
-use gantrycd_identity::placeholder::ANY_ACCOUNT;
 use gantrycd_identity::search::TextHash;
 use gantrycd_identity::{Address, IdHash, Mode, PlacementPart, ResourceType};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::RowId;
 use gantrycd_inputs::state::saved_plan::ResourceAction;
-use gantrycd_language::eval::Location;
+use gantrycd_language::eval::{Hole, Location};
 use serde::{Deserialize, Serialize};
 
 use crate::evaluation::{Evaluations, Guesses, PlannedObject};
@@ -152,7 +151,7 @@ impl NameSearch<'_, '_> {
 }
 
 /// Predicts the IDs of a new object. The result also contains guessed variants, including ones with
-/// a placeholder account, to match consumers whose account is unknown. Since an ID also says what
+/// a hole for the account, to match consumers whose account is unknown. Since an ID also says what
 /// type of object it means, any literal among the object's `configured` names makes it distinctive.
 pub(crate) fn predict_ids(
     evaluations: &Evaluations,
@@ -194,7 +193,7 @@ pub(crate) fn predict_ids(
                 .or_else(|| evaluation.guess_placement(part))
         };
         let any_account = |part| match part {
-            PlacementPart::Account => Some(ANY_ACCOUNT.into()),
+            PlacementPart::Account => Some(Hole::SCOPE.as_str().into()),
             _ => placement(part),
         };
         let rules = ReferringType::new(Mode::Managed, &address.resource_type);

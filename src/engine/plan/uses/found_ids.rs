@@ -6,7 +6,7 @@
 
 use gantrycd_identity::mention::{FoundId, IdFinder, ReferringType};
 use gantrycd_identity::{Address, IdHash, Mention, MentionKind};
-use gantrycd_language::eval::Value;
+use gantrycd_language::eval::{Hole, Part, PartialText, Value, split_holes};
 use rustc_hash::FxHashSet;
 use serde::de::DeserializeSeed as _;
 use serde_json::Value as Json;
@@ -47,13 +47,10 @@ pub(super) fn find_ids_in_json(json: Json) -> Vec<FoundId> {
 }
 
 fn known_texts(value: &Value, shows_sensitive: bool) -> Json {
-    let pattern = if shows_sensitive {
-        value.pattern()
-    } else {
-        value.visible_pattern()
-    };
-    if let Some(pattern) = pattern {
-        return pattern.fill_gaps().into();
+    if let Some(text) = value.known_parts()
+        && (shows_sensitive || value.to_partial_text() == *text)
+    {
+        return fill_holes(text, |_| false).into();
     }
     if value.is_sensitive() && !shows_sensitive {
         return Json::Null;
@@ -68,6 +65,29 @@ fn known_texts(value: &Value, shows_sensitive: bool) -> Json {
             .map(|it| (&*it.key, read(&it.value)))
             .collect(),
     }
+}
+
+/// Writes a wildcard for each hole unless `is_kept`. In a JSON document, a hole outside of quotes
+/// becomes `null`, so that the document remains valid.
+pub(super) fn fill_holes(text: &PartialText, is_kept: impl Fn(Hole) -> bool) -> String {
+    let mut filled = String::new();
+    let is_json = text.trim_start().starts_with(['{', '[']);
+    let (mut is_quoted, mut is_escaped) = (false, false);
+    for part in split_holes(text) {
+        match part {
+            Part::Hole(_) if is_json && !is_quoted => filled.push_str("null"),
+            Part::Hole(hole) if is_kept(hole) => filled.push_str(hole.as_str()),
+            Part::Hole(_) => filled.push('*'),
+            Part::Text(text) => {
+                filled.push_str(text);
+                for byte in text.bytes() {
+                    is_quoted ^= byte == b'"' && !is_escaped;
+                    is_escaped = byte == b'\\' && !is_escaped;
+                }
+            }
+        }
+    }
+    filled
 }
 
 /// Keeps the IDs and names that can refer to an object from this argument, and returns them as

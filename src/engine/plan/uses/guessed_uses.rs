@@ -23,11 +23,11 @@
 //! name, so that the lookup can be matched like any other mention.
 
 use gantrycd_identity::mention::{Guess, PlainName, TargetTypes, replace_accounts};
-use gantrycd_identity::placeholder::ANY_ACCOUNT;
 use gantrycd_identity::search::{FILTER_BLOCK, NAME_TAG, SearchType, TAG_FILTER, TextHash};
 use gantrycd_identity::{Address, IdHash, Mention, MentionKind};
-use gantrycd_language::eval::Value;
+use gantrycd_language::eval::{Hole, Value};
 
+use super::found_ids::fill_holes;
 use crate::evaluation::{BlockInstance, Evaluation, Evaluations, Guesses};
 
 use super::using_blocks::UsingBlock;
@@ -51,12 +51,15 @@ pub(super) fn find_guessed_mentions(
         return guessed;
     }
     for (guess, evaluation) in guesses.iter() {
-        let value = evaluate(evaluation);
+        let mut value = evaluate(evaluation);
+        if guess == Guess::EqualInputs && !value.is_wholly_known() {
+            value = value.map_all(&mut keep_inputs);
+        }
         let mut mentions = find(&value);
-        let has_account = |text: &&str| replace_accounts(text, ANY_ACCOUNT).is_some();
+        let has_account = |text: &&str| replace_accounts(text).is_some();
         if guess == Guess::EqualInputs && value.list_texts().iter().any(has_account) {
-            // The stack that owns the object may not know its own account, so also try a
-            // placeholder account.
+            // The stack that owns the object may not know its own account, so also try
+            // without one.
             mentions.extend(find(&value.map_all(&mut to_any_account)));
         }
         for mention in mentions {
@@ -68,11 +71,19 @@ pub(super) fn find_guessed_mentions(
     guessed
 }
 
+/// Turns a partly known string, such as a JSON document, into one in which only the inputs remain
+/// holes.
+fn keep_inputs(value: Value) -> Value {
+    match value.known_parts() {
+        Some(text) if text.holes().any(Hole::is_input) && value.to_partial_text() == *text => {
+            Value::text(&fill_holes(text, |it| it.is_input()))
+        }
+        _ => value,
+    }
+}
+
 fn to_any_account(value: Value) -> Value {
-    match value
-        .as_text()
-        .and_then(|text| replace_accounts(text, ANY_ACCOUNT))
-    {
+    match value.as_text().and_then(|text| replace_accounts(text)) {
         Some(text) => Value::text(&text).with_marks(value.marks),
         None => value,
     }

@@ -21,7 +21,7 @@ use gantrycd_identity::search::{
 };
 use gantrycd_inputs::project::RowId;
 use gantrycd_inputs::state::RecordedRow;
-use gantrycd_language::eval::{TextPattern, Value};
+use gantrycd_language::eval::{PartialText, Value};
 use serde::{Deserialize, Serialize};
 
 use crate::evaluation::{BlockInstance, Evaluation, Evaluations, PlannedObject};
@@ -348,7 +348,7 @@ impl Criterion {
             return Some(
                 self.patterns
                     .iter()
-                    .any(|it| TextPattern::from_glob(it).may_match(text)),
+                    .any(|it| PartialText::from_glob(it).may_match(text)),
             );
         }
         let wanted = self.values.as_ref()?;

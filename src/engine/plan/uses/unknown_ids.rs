@@ -16,7 +16,7 @@ use gantrycd_identity::mention::KeyMeaning;
 use gantrycd_identity::naming::{id_prefixes, is_name_argument};
 use gantrycd_identity::{Address, Mode, ProviderRules, ResourceType};
 use gantrycd_inputs::project::{StackInput, StateAddress};
-use gantrycd_language::eval::{TextPattern, Type};
+use gantrycd_language::eval::{PartialText, Type};
 use serde::{Deserialize, Serialize};
 
 use crate::evaluation::{BlockInstance, Evaluation, Evaluations, OutputSource, SourceAttribute};
@@ -39,12 +39,12 @@ enum Candidates {
     /// Objects of the type that a data source reads, whose name fits the pattern.
     ByName {
         data_type: ArcStr,
-        name: TextPattern,
+        name: PartialText,
     },
     /// Objects from the same provider as the resource, whose ID fits the pattern.
-    OfProvider { own_type: ArcStr, id: TextPattern },
+    OfProvider { own_type: ArcStr, id: PartialText },
     /// Objects whose ID fits the known parts of a provider block's argument.
-    ById(TextPattern),
+    ById(PartialText),
     /// Objects of the types suggested by an argument's name, such as `role_arn`.
     ByKey(ArcStr),
 }
@@ -154,7 +154,7 @@ pub(super) fn find_unknown_name(
         None
     };
     let name = match read {
-        Some(read) => TextPattern::from(read.name.as_str()),
+        Some(read) => PartialText::from(read.name.as_str()),
         None => evaluations.prove(Option::is_none, find)?,
     };
     let data_type = address.resource_type.clone();
@@ -174,15 +174,16 @@ fn list_provider_candidates(
     name: &str,
 ) -> Vec<Candidates> {
     let mut patterns: Vec<(ArcStr, _)> = evaluation
-        .argument_pattern(provider, name)
+        .argument_text(provider, name)
         .map(|it| (name.into(), it))
         .into_iter()
         .collect();
     for (file, nested) in provider.block.blocks(name) {
         for attribute in &nested.body.attributes {
-            let module = provider.module_instance;
-            let repetition = &provider.repetition;
-            let pattern = evaluation.pattern_in(module, repetition, file, &attribute.value);
+            let scope = evaluation.scope(provider, file);
+            let pattern = evaluation
+                .evaluate_in(&scope, &attribute.value)
+                .to_partial_text();
             patterns.push((attribute.name.text.as_str().into(), pattern));
         }
     }
@@ -201,12 +202,12 @@ fn list_provider_candidates(
     candidates
 }
 
-fn find_pattern(evaluation: &Evaluation, instance: &BlockInstance, name: &str) -> TextPattern {
+fn find_pattern(evaluation: &Evaluation, instance: &BlockInstance, name: &str) -> PartialText {
     // A JSON document may contain the ID anywhere, so its pattern is of no use.
-    let pattern = evaluation.argument_pattern(instance, name);
+    let pattern = evaluation.argument_text(instance, name);
     pattern
         .filter(|text| !text.contains('{'))
-        .unwrap_or_else(TextPattern::unknown)
+        .unwrap_or_else(PartialText::unknown)
 }
 
 /// Whether an argument depends on an unset variable, a parameter, a secret or a similar external

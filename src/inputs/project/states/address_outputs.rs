@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 use gantrycd_language::eval::{Value, ValueData, ValueEntry};
 
-/// The [opaque](Value::opaque) strings in a value, and their positions within it. Other values and
+/// The [opaque](Value::is_opaque) strings in a value, and their positions within it. Other values and
 /// source locations are dropped, so that most edits to the upstream stack don't affect its
 /// consumers.
 #[derive(PartialEq, Hash, Debug)]

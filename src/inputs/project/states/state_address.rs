@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize, Serializer};
 
 use crate::config::BackendConfig;
 use crate::project::{DEFAULT_WORKSPACE, StackInput, locating_arguments, relative};
-use gantrycd_language::eval::TextPattern;
+use gantrycd_language::eval::PartialText;
 
 /// Identifies a state by the backend arguments that locate it. Credentials, locking and encryption
 /// settings are left out.
@@ -105,7 +105,7 @@ impl StateAddress {
 
     /// Whether this address, in which `*` marks the unknown parts, could be the same as `state`.
     pub fn may_match(&self, state: &Self) -> bool {
-        let matches = |glob: &str, text: &str| TextPattern::from_glob(glob).may_match(text);
+        let matches = |glob: &str, text: &str| PartialText::from_glob(glob).may_match(text);
         match (self, state) {
             (StateAddress::File(glob), StateAddress::File(path)) => {
                 matches(&glob.to_string_lossy(), &path.to_string_lossy())
@@ -123,7 +123,7 @@ impl StateAddress {
         let (Self::Remote(own), Self::Remote(others)) = (self, other) else {
             return false;
         };
-        let matches = |glob: &str, text: &str| TextPattern::from_glob(glob).may_match(text);
+        let matches = |glob: &str, text: &str| PartialText::from_glob(glob).may_match(text);
         let mut pairs = own.iter().zip(others);
         pairs.all(|(own, other)| matches(own, other) || matches(other, own))
     }

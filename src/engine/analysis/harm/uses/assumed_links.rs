@@ -17,7 +17,7 @@ use gantrycd_claims::{
     list_possible_owners, rows_losing,
 };
 use gantrycd_identity::{Address, Mention, ProviderRules};
-use gantrycd_language::eval::TextPattern;
+use gantrycd_language::eval::PartialText;
 use gantrycd_plan::{LazyStack, PlaceScope};
 
 use super::configured_ids::configured_uses;
@@ -94,7 +94,7 @@ impl<'a> UncertainLink<'a> {
         let provider = ProviderRules::for_type(self.resource_type).scope_name();
         let has_copy = || {
             let name =
-                resource.map_or_else(TextPattern::unknown, |it| old.force().find_object_name(it));
+                resource.map_or_else(PartialText::unknown, |it| old.force().find_object_name(it));
             let may_declare = |it: &LazyStack| {
                 // An ID with a guessed account can't be compared with another stack's state.
                 may_declare_name(it, self.resource_type, &name, !self.mention.is_id())

@@ -10,7 +10,7 @@
 use std::iter::zip;
 use std::sync::LazyLock;
 
-use gantrycd_language::eval::TextPattern;
+use gantrycd_language::eval::PartialText;
 use regex::Regex;
 
 /// Splits a name at its last slash that isn't inside an instance key.
@@ -72,5 +72,5 @@ pub(crate) fn matches_word(pattern: &str, text: &str) -> bool {
     pattern == text
         || pattern.contains('*')
             && !pattern.starts_with('"')
-            && TextPattern::from_glob(pattern).may_match(text)
+            && PartialText::from_glob(pattern).may_match(text)
 }

@@ -29,7 +29,7 @@ use gantrycd_claims::{
     listed_settings, overlaps_with_keys_of, own_contents, slot_overlaps,
 };
 use gantrycd_identity::Identity;
-use gantrycd_identity::placeholder::readable_id;
+use gantrycd_identity::partial_id::readable_id;
 use gantrycd_language::eval::Location;
 use gantrycd_plan::{Action, ResolvedRow};
 

@@ -57,7 +57,7 @@ use gantrycd_identity::{REALM_TAG, Realm, RealmError, TagScheme};
 use gantrycd_inputs::config::ConfigFile;
 use gantrycd_inputs::github::paths::{is_workflow, owning_directory};
 use gantrycd_inputs::project::{StackId, is_editable};
-use gantrycd_language::eval::{Location, ValueOrigin};
+use gantrycd_language::eval::{Location, PartialText, ValueOrigin};
 use gantrycd_language::syntax::BlockId;
 use gantrycd_plan::{
     IgnoredTags, ProviderConfig, ResolvedTagValue, ResourceConfig, Stack, Tag, missing_support,
@@ -195,7 +195,7 @@ fn check_tag(
         findings.mark_harmless(origin.location.clone());
         return None;
     }
-    let realm = MalformedRealm::find(scheme, tag.text(), origin)?;
+    let realm = MalformedRealm::find(scheme, &tag.partial_text()?, origin)?;
     let realm_use = realm_use();
     if realm_use == RealmUse::Unread {
         findings.mark_harmless(origin.location.clone());
@@ -250,19 +250,15 @@ struct MalformedRealm {
 }
 
 impl MalformedRealm {
-    /// Validates a realm and returns the problem, if any. Pass `None` for an unknown value, in
-    /// which case only its known parts are checked.
-    fn find(scheme: &TagScheme, realm: Option<&str>, origin: &ValueOrigin) -> Option<Self> {
+    /// Validates a realm and returns the problem, if any. If it has holes, only the text around them is
+    /// checked.
+    fn find(scheme: &TagScheme, partial: &PartialText, origin: &ValueOrigin) -> Option<Self> {
+        let realm = partial.as_whole_text();
         let text = match realm {
             Some(realm) => realm.to_owned(),
-            None => {
-                let pattern = origin.pattern()?;
-                pattern
-                    .known_parts()
-                    .flat_map(str::chars)
-                    .find(|it| templates::is_refused(scheme, *it))?
-                    .to_string()
-            }
+            None => (partial.texts().flat_map(str::chars))
+                .find(|it| templates::is_refused(scheme, *it))?
+                .to_string(),
         };
         let error = scheme.parse_realm(&text).err()?;
         let title = match realm {
@@ -293,7 +289,8 @@ pub fn describe_malformed_realm(
                 return None;
             }
             let tag = configured.realm_tag();
-            let realm = MalformedRealm::find(configured.scheme, tag.text(), tag.origin()?)?;
+            let realm =
+                MalformedRealm::find(configured.scheme, &tag.partial_text()?, tag.origin()?)?;
             Some(format!("{}: {}", realm.title, realm.error))
         })
     })

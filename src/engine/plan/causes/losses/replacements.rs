@@ -14,13 +14,11 @@
 use gantrycd_base::versions::Versions;
 use gantrycd_identity::mention::ID_ATTRIBUTES;
 use gantrycd_identity::naming::is_name_argument;
-use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_identity::replacement::{
     ArgumentChange, ArgumentTrait, ComparedArgument, ReplacementTable,
 };
-use gantrycd_identity::shown_id::unknown_part;
-use gantrycd_identity::spelled_names::certainly_differ;
 use gantrycd_identity::{Address, InstanceKey, Mode, PlacementPart, ProviderRules, ResourceType};
+use gantrycd_language::eval::{HoleKind, PartialText, has_holes};
 
 use super::Comparison;
 use crate::causes::argument_digests::Digester;
@@ -125,12 +123,14 @@ impl<'a> Comparison<'a> {
             return false;
         };
         if is_name(resource_type, path) {
-            return certainly_differ(old.trim_start_matches('/'), new.trim_start_matches('/'));
+            let [old, new] = [old, new].map(|it| PartialText::from(it.trim_start_matches('/')));
+            return old.certainly_differs(&new);
         }
         // A reference to another object may be its name, or a longer ID that ends with it. Known
         // values have more such spellings, so they are left to the table.
-        let [old_end, new_end] = [&old, &new].map(|it| it.rsplit(['/', ':']).next().unwrap_or(it));
-        (has_placeholder(&old) || has_placeholder(&new)) && certainly_differ(old_end, new_end)
+        let [old_end, new_end] =
+            [&old, &new].map(|it| PartialText::from(it.rsplit(['/', ':']).next().unwrap_or(it)));
+        (has_holes(&old) || has_holes(&new)) && old_end.certainly_differs(&new_end)
     }
 
     /// Finds an argument such as `region` that moves the object away from where its provider put it.
@@ -150,7 +150,7 @@ impl<'a> Comparison<'a> {
                 .to_visible_text()?;
             let is_comparable = ![&old, &new]
                 .iter()
-                .any(|it| has_placeholder(it) || it.contains('/'));
+                .any(|it| has_holes(it) || it.contains('/'));
             (is_comparable && !new.is_empty() && old != new).then_some(name)
         })
     }
@@ -227,10 +227,13 @@ fn is_name(resource_type: &str, path: &str) -> bool {
 }
 
 /// Spells out a string. A name that the provider generates from an argument such as `name_prefix`
-/// ends with an unknown part.
-fn spell(digester: &Digester, block: &BlockInstance, path: &str) -> Option<String> {
-    let generated =
-        || Some(digester.spell(block, &format!("{path}_prefix"))? + &unknown_part(path));
+/// ends with a hole.
+fn spell(digester: &Digester, block: &BlockInstance, path: &str) -> Option<PartialText> {
+    let generated = || {
+        let mut name = digester.spell(block, &format!("{path}_prefix"))?;
+        name.push(&HoleKind::Other.hole(path));
+        Some(name)
+    };
     digester.spell(block, path).or_else(generated)
 }
 

@@ -14,7 +14,6 @@
 use std::sync::Arc;
 
 use gantrycd_identity::overlap::{OverlapEffect, OverlapRole};
-use gantrycd_identity::placeholder::has_placeholder;
 use gantrycd_identity::replacement::ArgumentChange;
 use gantrycd_identity::template::{at_path, split_path, unknown};
 use gantrycd_identity::{
@@ -22,6 +21,7 @@ use gantrycd_identity::{
     ResourceType, StateRow,
 };
 use gantrycd_inputs::project::RowId;
+use gantrycd_language::eval::has_holes;
 
 use super::MoveSearch;
 use super::loss::find_loss;
@@ -203,7 +203,7 @@ impl MoveSearch<'_, '_, '_> {
         claims.is_some_and(|(old, new)| {
             let are_comparable = [old, new]
                 .iter()
-                .all(|it| it.origin == IdOrigin::Discovered && !has_placeholder(&it.id));
+                .all(|it| it.origin == IdOrigin::Discovered && !has_holes(&it.id));
             are_comparable && old.id != new.id
         })
     }
@@ -252,7 +252,7 @@ impl MoveSearch<'_, '_, '_> {
         if ResourceType::find(&address.resource_type).is_scope {
             return PlacementMatch::Same;
         }
-        let (old, mismatch) = match recorded.filter(|text| !has_placeholder(text)) {
+        let (old, mismatch) = match recorded.filter(|text| !has_holes(text)) {
             Some(text) => (Some(text.into()), PlacementMatch::Different),
             // The new block sets its own account. The old block is gone, but probably set the same
             // one.
@@ -271,7 +271,7 @@ impl MoveSearch<'_, '_, '_> {
         match old.zip(find_placement(self.new_evaluations, address, part)) {
             Some((old, new)) if old == new => PlacementMatch::Same,
             // A scope label could stand for any ID, so it can't be compared with a real one.
-            Some((old, new)) if has_placeholder(&old) == has_placeholder(&new) => mismatch,
+            Some((old, new)) if has_holes(&old) == has_holes(&new) => mismatch,
             _ => PlacementMatch::Unknown,
         }
     }

@@ -22,8 +22,8 @@ use std::sync::Arc;
 use gantrycd_identity::overlap::{
     KeyInput, KeySource, KeyValues, OverlapRole, OverlapRule, RuleId,
 };
-use gantrycd_identity::placeholder::lookup_placeholder;
 use gantrycd_identity::{IdHash, SENSITIVE, find_ids};
+use gantrycd_language::eval::HoleKind;
 
 use crate::model::{Action, OverlapUse, UseDetails};
 use crate::overlaps::values;
@@ -55,7 +55,7 @@ impl<'a> RowReader<'a, '_> {
             return None;
         }
         let has_other_form = Cell::new(false);
-        let keys = rule.keys(&|input| match self.find_placeholder_value(input, asks) {
+        let keys = rule.keys(&|input| match self.find_hole(input, asks) {
             Some(values) => {
                 has_other_form.set(true);
                 values
@@ -84,7 +84,7 @@ impl<'a> RowReader<'a, '_> {
 
     /// Returns an input's value with a placeholder for its sensitive ID or, if `asks` is set, for
     /// the data source result it contains. Returns `None` if neither applies.
-    fn find_placeholder_value(&self, input: KeyInput, asks: bool) -> Option<KeyValues<'a>> {
+    fn find_hole(&self, input: KeyInput, asks: bool) -> Option<KeyValues<'a>> {
         let KeyInput::Attribute(path) = input else {
             return None;
         };
@@ -93,14 +93,16 @@ impl<'a> RowReader<'a, '_> {
             .map(|(_, id)| id)
             .or_else(|| self.find_hidden_id(path))
         {
-            return Some(values::known(Some(lookup_placeholder(id))));
+            return Some(values::known(Some(
+                HoleKind::Lookup.distinct_hole("id", id),
+            )));
         }
         if !asks {
             return None;
         }
         let block = self.stack.resource(self.row.resolved.resource_id?);
         self.configuration?
-            .argument_with_lookup_placeholders(block, self.row.address, path)
+            .argument_with_lookup_holes(block, self.row.address, path)
     }
 
     /// Returns the hash of the ID in an attribute that the state marks as sensitive, provided that

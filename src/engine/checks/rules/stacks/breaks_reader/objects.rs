@@ -20,7 +20,7 @@ use gantrycd_claims::{
     AffectedConsumer, Certainty, Confidence, Conflict, ConflictSubject, HarmUncertainty, WeakUse,
     empties_object, find_new_read, has_successor, is_bound_to, is_held_by,
 };
-use gantrycd_identity::placeholder::readable_id;
+use gantrycd_identity::partial_id::readable_id;
 use gantrycd_plan::Action;
 
 use super::CHECK;

@@ -14,7 +14,7 @@ use gantrycd_base::text::{
     capitalize, describe_counted_stacks, join_briefly, quote, quote_briefly, with_article,
 };
 use gantrycd_claims::{Conflict, Duplicate, Harm, RowRef, Timing};
-use gantrycd_identity::placeholder::readable_id;
+use gantrycd_identity::partial_id::readable_id;
 use gantrycd_identity::{IdOrigin, ResourceType, Server, TagScheme};
 use gantrycd_inputs::project::StackId;
 use gantrycd_language::eval::Location;

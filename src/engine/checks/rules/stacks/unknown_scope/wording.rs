@@ -13,10 +13,9 @@ use gantrycd_base::cache::Digest;
 use gantrycd_base::text::{capitalize, quote, quote_briefly};
 use gantrycd_claims::{OtherScope, PossibleCollision, find_same_name};
 use gantrycd_identity::overlap::OverlapType;
-use gantrycd_identity::placeholder::placeholder;
 use gantrycd_identity::{Address, ProviderBehavior, ProviderRules, ResourceType};
 use gantrycd_inputs::project::{StackId, is_editable};
-use gantrycd_language::eval::Location;
+use gantrycd_language::eval::{HoleKind, Location};
 use gantrycd_language::syntax::string_literal;
 use gantrycd_plan::{LazyStack, object_noun};
 
@@ -224,7 +223,7 @@ impl<'a> ScopeWording<'a> {
                 let label = self
                     .taken
                     .iter()
-                    .find(|label| placeholder(&settings.qualify_label(label)) == scope);
+                    .find(|label| HoleKind::Label.hole(&settings.qualify_label(label)) == scope);
                 match (label, self.behavior.endpoint_source()) {
                     (None, Some(source)) => source.to_setting(scope)?,
                     _ => label.map_or(scope, |label| label).to_owned(),

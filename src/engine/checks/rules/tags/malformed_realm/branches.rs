@@ -62,7 +62,7 @@ pub(super) fn check_branch(
         return None;
     }
     let origin = value.origin.as_ref()?;
-    let realm = MalformedRealm::find(scheme, value.as_text(), origin)?;
+    let realm = MalformedRealm::find(scheme, &value.to_partial_text(), origin)?;
     finding(scheme, &realm, origin, RealmUse::Unknown)
 }
 

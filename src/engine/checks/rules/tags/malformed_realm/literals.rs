@@ -204,6 +204,6 @@ fn check_value(scheme: &TagScheme, map: &Value) -> Option<Finding> {
         .entry_value(scheme.realm_key)
         .filter(|realm| !realm.is_sensitive())?;
     let origin = realm.origin.as_ref()?;
-    let realm = MalformedRealm::find(scheme, realm.as_text(), origin)?;
+    let realm = MalformedRealm::find(scheme, &realm.to_partial_text(), origin)?;
     finding(scheme, &realm, origin, RealmUse::Unknown)
 }

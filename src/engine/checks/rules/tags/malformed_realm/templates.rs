@@ -156,11 +156,7 @@ pub(super) fn fix(snapshot: &Snapshot, scheme: &TagScheme, location: &Location) 
     let tags = tags.filter(|tag| tag.origin().is_some_and(|it| it.location == *location));
     let mut is_explained = !refused.is_empty();
     for tag in tags {
-        let known = tag
-            .origin()
-            .and_then(|it| it.pattern())
-            .map(|it| it.known_parts().collect::<String>());
-        let Some(realm) = tag.text().or(known.as_deref()) else {
+        let Some(realm) = tag.partial_text().map(|it| String::from_iter(it.texts())) else {
             continue;
         };
         let corrected: String = realm.chars().map(|it| correct(scheme, it)).collect();
