@@ -39,7 +39,7 @@ pub use own_ids::{
     ID_ATTRIBUTES, ID_LIST_ATTRIBUTE, find_further_ids, find_lost_ids, find_own_ids,
     has_generated_id, opaque_id,
 };
-pub use own_names::{Guess, GuessedName, NameForm, OwnName, RecordedTexts};
+pub use own_names::{Guess, NameForm, OwnName, RecordedTexts};
 pub use parent::read_parent;
 pub(crate) use parts::ObjectPart;
 pub(crate) use plain_name::NameShape;

@@ -9,17 +9,18 @@
 //! The index is built from persistent collections, so each snapshot can cheaply keep its own copy.
 
 pub(crate) mod facts;
+pub(crate) mod keys;
 pub(crate) mod losses;
 pub(crate) mod managed_ids;
 pub(crate) mod object_uses;
 pub(crate) mod output_uses;
 pub(crate) mod packed_uses;
 pub(crate) mod reach;
-pub(crate) mod scoped_names;
 pub(crate) mod search_results;
 pub(crate) mod short_ids;
 pub(crate) mod state_owners;
 pub(crate) mod table;
+pub(crate) mod types;
 
 use std::sync::Arc;
 
@@ -33,6 +34,7 @@ use imbl::{GenericHashMap, OrdMap, OrdSet};
 use rustc_hash::FxBuildHasher;
 
 use crate::index::facts::StackFacts;
+use crate::index::keys::ByKind;
 use crate::index::search_results::SearchedStacks;
 use crate::index::state_owners::StateUsers;
 use crate::index::table::{ClaimEntry, ClaimTable};
@@ -43,24 +45,11 @@ use crate::model::{Conflict, Duplicate, Families, ObjectKey, StackDependency};
 #[derive(Clone, Default, Debug)]
 pub struct ClaimIndex {
     pub(crate) stacks: GenericHashMap<StackId, Arc<StackFacts>, FxBuildHasher, DefaultSharedPtr>,
-    /// The resource instances that manage or read each object, keyed by a hash of its identity.
-    pub(super) entries: ClaimTable,
-    /// The resource instances that use each overlap key, which identifies a slot (such as a unique
-    /// name), a list (such as a table's routes) or a parent (such as a DNS zone).
-    pub(super) key_entries: ClaimTable,
-    /// The IDs and names that appear in attributes, and those that cease to exist with the next
-    /// apply.
-    pub(super) id_entries: ClaimTable,
+    /// Who provides and who uses each key.
+    pub(super) keys: ByKind<ClaimTable>,
     pub(super) pointing_mentions: TypedMentions,
-    /// The resource instances whose object has a given name.
-    pub(super) name_entries: ClaimTable,
-    /// The objects requested by new or edited data sources and by `ephemeral` blocks.
-    pub(super) read_entries: ClaimTable,
     /// The stacks whose next apply makes some ID or name cease to exist.
     pub(super) losing_stacks: OrdSet<StackId>,
-    /// The IDs that data source lookups have returned, and the resource instances that may own
-    /// them.
-    pub(super) search_entries: ClaimTable,
     pub(super) searched_stacks: SearchedStacks,
     pub(super) stacks_with_short_ids: OrdSet<StackId>,
     pub overlaps: OrdMap<OverlapKey, Arc<[Conflict]>>,
@@ -145,5 +134,3 @@ impl ClaimIndex {
 /// Caches which mentions of a common name could refer to a given resource type. Snapshots share the
 /// cache until a mention changes.
 pub(crate) type TypedMentions = Arc<DashMap<(IdHash, TypeWords), Arc<[ClaimEntry]>, FxBuildHasher>>;
-
-pub(crate) type OptionalFacts = Option<Arc<StackFacts>>;

@@ -42,6 +42,7 @@ pub use index::managed_ids::ManagedId;
 pub use index::object_uses::IdentityMatches;
 pub use index::reach::{can_use, may_share_objects};
 pub use index::short_ids::resolve_short_ids;
+pub use index::types::{stacks_providing, stacks_using};
 pub use managers::families::{is_listed_setting, listed_settings};
 pub use managers::ignored_managers::ignored_losses;
 pub use managers::overlap_queries::{

@@ -26,6 +26,7 @@ use gantrycd_plan::{Action, LookupName, NewRead, OverlapUse, overlap_uses_of_row
 use crate::index::ClaimIndex;
 use crate::index::facts::{StackFacts, UseRole};
 use crate::index::object_uses::Claimant;
+use crate::index::types::stacks_providing;
 use crate::managers::overlaps::{KeyUser, has_several_stacks, key_users};
 use crate::model::{
     AffectedConsumer, Conflict, ConflictSubject, ObjectKey, RowOrStack, RowRef, StackDependency,
@@ -255,7 +256,8 @@ pub fn find_owner_of_mismatched_read(
     let old = reader.uses_of_row(read.previous?).first()?;
     let owners = claims.managers_of(&old.key());
     let owner = owners.iter().find(|it| it.role.action.removes_object())?;
-    let mut all = claims.managed_ids();
+    let stacks = stacks_providing(claims, read.object_type()).into_iter();
+    let mut all = stacks.flat_map(|it| claims.facts(it).managed_ids());
     let is_served = all.any(|it| last_name(it.id) == last_name(&read.name))
         || read.asks_for(&old.address.resource_type, &old.id)
         || find_renaming_owner(claims, reader, read).is_some();

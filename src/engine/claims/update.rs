@@ -12,22 +12,21 @@ use gantrycd_inputs::project::StackId;
 use rayon::prelude::*;
 
 use crate::index::facts::{ObjectUse, StackFacts};
+use crate::index::keys::{KeyKind, list_differing_objects};
 use crate::index::losses::{list_losses, loss_key};
 use crate::index::object_uses::ObjectUses;
-use crate::index::packed_uses::UseKey;
 use crate::index::short_ids::update_short_ids;
-use crate::index::table::{ClaimEntry, SortedEntries};
-use crate::index::{ClaimIndex, FactsChange, OptionalFacts};
+use crate::index::table::SortedEntries;
+use crate::index::{ClaimIndex, FactsChange};
 use crate::managers::families::update_families;
 use crate::managers::ignored_managers::ignored_managers;
 use crate::managers::overlaps::{overlapping_keys, update_overlaps};
 use crate::model::{Duplicate, ObjectKey, SharedKey};
 use crate::reads::dependencies::update_dependencies;
-use crate::reads::new_readers::{objects_of_new_reads, update_new_reads};
+use crate::reads::new_readers::objects_of_new_reads;
 use crate::reads::outputs::states_that_lose_outputs;
 use crate::reads::searches::{search_keys, update_searches};
 use crate::uses::mentions::{loss_keys_of, update_mentions};
-use crate::uses::names::update_names;
 
 /// The minimum number of objects per parallel task. Smaller batches aren't worth another thread.
 const OBJECTS_PER_TASK: usize = 64;
@@ -95,11 +94,8 @@ fn apply_changes(
     changes: &[FactsChange],
     shared: &mut BTreeSet<SharedKey>,
 ) {
-    let old = DifferingUses::new(changes, |change| (&change.old, &change.new));
-    let new = DifferingUses::new(changes, |change| (&change.new, &change.old));
     let before = claims.clone();
-    claims.entries.replace(&old.entries, &new.entries);
-    update_new_reads(claims, changes);
+    let keys = claims.keys.update(changes);
     let mut readers = BTreeSet::new();
     for change in changes {
         match &change.new {
@@ -109,8 +105,9 @@ fn apply_changes(
         readers.insert(change.stack);
         readers.extend(claims.states.update(change));
     }
-    let mut objects = relevant_objects(&before, old);
-    objects.append(&mut relevant_objects(claims, new));
+    let mut objects = list_shared_objects(&before, &keys[KeyKind::Object].old);
+    objects.append(&mut list_shared_objects(claims, &keys[KeyKind::Object].new));
+    objects.extend(changes.iter().flat_map(list_removed_objects));
     let updates = objects
         .iter()
         .collect::<Vec<_>>()
@@ -124,12 +121,11 @@ fn apply_changes(
     objects.retain(|key| is_watched(&before, key) || is_watched(claims, key));
     let relatives = update_families(claims, &objects);
     shared.extend(objects.into_iter().chain(relatives).map(SharedKey::Object));
-    let keys = update_overlaps(claims, changes);
-    shared.extend(keys.into_iter().map(SharedKey::Overlap));
+    let overlaps = update_overlaps(claims, &keys[KeyKind::Overlap]);
+    shared.extend(overlaps.into_iter().map(SharedKey::Overlap));
     readers.extend(update_searches(claims, changes));
     update_short_ids(claims, changes);
     update_dependencies(claims, &readers);
-    update_names(claims, changes);
     update_mentions(claims, changes);
     // If every stack changed, listing all losses at once is faster than searching stack by stack.
     if changes.len() == claims.stacks.len() {
@@ -143,10 +139,12 @@ fn apply_changes(
     }
 }
 
-/// Lists the objects in `uses` that must be reexamined. Objects that have a single use and aren't
-/// being removed, which is nearly all of them, are skipped.
-fn relevant_objects(claims: &ClaimIndex, uses: DifferingUses) -> BTreeSet<ObjectKey> {
-    let shared = claims.entries.filter_shared(&uses.entries).into_par_iter();
+/// Lists the objects among the `changed` ones that have several uses. Nearly all have just one, and
+/// don't have to be reexamined unless they are removed.
+fn list_shared_objects(claims: &ClaimIndex, changed: &SortedEntries) -> BTreeSet<ObjectKey> {
+    let shared = claims.keys[KeyKind::Object]
+        .filter_shared(changed)
+        .into_par_iter();
     let shared = shared
         .with_min_len(OBJECTS_PER_TASK)
         .flat_map_iter(|entry| {
@@ -158,9 +156,21 @@ fn relevant_objects(claims: &ClaimIndex, uses: DifferingUses) -> BTreeSet<Object
                 .map(ObjectUse::key)
         });
     let mut keys: Vec<_> = shared.collect();
-    keys.extend(uses.removed);
     keys.dedup();
     keys.into_iter().collect()
+}
+
+/// Lists the objects that a changed row destroys, replaces or renames in either version of its stack.
+fn list_removed_objects(change: &FactsChange) -> impl Iterator<Item = ObjectKey> {
+    let (old, new) = (change.old.as_deref(), change.new.as_deref());
+    let versions = [(old, new), (new, old)].into_iter();
+    let keys = versions.flat_map(|(own, other)| {
+        let own = own.filter(|it| it.objects.keys().iter().any(|key| key.removes_object));
+        own.into_iter()
+            .flat_map(move |it| list_differing_objects(it, other))
+    });
+    keys.filter(|(_, key)| key.removes_object)
+        .map(|(all, key)| all.unpack(key).key())
 }
 
 fn examine_object(claims: &ClaimIndex, key: &ObjectKey) -> ObjectUpdate {
@@ -229,56 +239,4 @@ struct ObjectUpdate {
     duplicate: Option<Arc<Duplicate>>,
     is_removed: bool,
     readers: Vec<StackId>,
-}
-
-/// The object uses of the rows that an update changes, taken from either the old or the new facts.
-struct DifferingUses {
-    entries: SortedEntries,
-    /// The objects that these uses destroy, replace or rename.
-    removed: Vec<ObjectKey>,
-}
-
-impl DifferingUses {
-    /// Collects the uses in one version of each stack whose row is different in the other version.
-    /// `select` returns the facts to collect from, followed by the facts to compare against.
-    fn new(
-        changes: &[FactsChange],
-        select: fn(&FactsChange) -> (&OptionalFacts, &OptionalFacts),
-    ) -> Self {
-        let by_stack = changes.par_iter().map(select).filter_map(|(facts, other)| {
-            let facts = facts.as_deref()?;
-            let mut entries = Vec::new();
-            let mut removed = Vec::new();
-            for key in differing_keys(facts, other.as_deref()) {
-                entries.push(ClaimEntry {
-                    hash: key.hash,
-                    is_reader: key.is_reader,
-                    stack: facts.id,
-                    row: key.row,
-                });
-                if key.removes_object {
-                    removed.push(facts.objects.unpack(key).key());
-                }
-            }
-            Some((entries, removed))
-        });
-        let (entries, removed): (Vec<_>, Vec<_>) = by_stack.unzip();
-        Self {
-            entries: SortedEntries::new(entries.concat()),
-            removed: removed.concat(),
-        }
-    }
-}
-
-fn differing_keys<'a>(
-    facts: &'a StackFacts,
-    other: Option<&'a StackFacts>,
-) -> impl Iterator<Item = &'a UseKey> {
-    let other = other.filter(|other| other.has_same_state_and_servers(facts));
-    let lists = facts.indexed_objects().into_iter().enumerate();
-    lists.flat_map(move |(position, objects)| {
-        let others = other.map(|it| it.indexed_objects()[position]);
-        let keys = objects.keys().iter();
-        keys.filter(move |key| others.is_none_or(|it| !it.has_same_uses(objects, key.row)))
-    })
 }

@@ -51,14 +51,13 @@ pub use evaluation::{
 pub use gantrycd_identity::{OnConflict, object_noun};
 pub use model::{
     Action, Change, ChangeEvidence, DELETE, DataFiles, Endpoint, EndpointProof, ExceededLimits,
-    GapReason, IdentityAfter, IgnoredTags, IndexedName, IndexedNameKind, Limited, LookupName,
-    NewName, NewRead, ObjectScope, OutputRead, OverlapUse, PendingImport, Place, PlaceMatch,
-    PlaceScope, PlanReason, PlannedOutcome, PossibleRead, ProviderConfig, ProviderLogin,
-    QueryCache, REQUESTED, ReadTarget, ReplacementUncertainty, ResolvedRow, ResolvedTagValue,
-    ResourceConfig, ResourceEndpoint, RowServers, ScopeKey, SectionTags, ShownScope, Stack,
-    StackContext, StackOutputs, Successor, Successors, TAINTED, Tag, Uncertainty,
-    UnimportedArgumentRisk, UniqueName, UnknownReference, UnrecognizedKey, declares_content,
-    may_ignore_tag_changes, overlap_uses_of_row, rule_input,
+    GapReason, IdentityAfter, IgnoredTags, Limited, LookupName, NewName, NewRead, ObjectScope,
+    OutputRead, OverlapUse, PendingImport, Place, PlaceMatch, PlaceScope, PlanReason,
+    PlannedOutcome, PossibleRead, ProviderConfig, ProviderLogin, QueryCache, REQUESTED, ReadTarget,
+    ReplacementUncertainty, ResolvedRow, ResolvedTagValue, ResourceConfig, ResourceEndpoint,
+    RowServers, ScopeKey, SectionTags, ShownScope, Stack, StackContext, StackOutputs, Successor,
+    Successors, TAINTED, Tag, Uncertainty, UnimportedArgumentRisk, UnknownReference,
+    UnrecognizedKey, declares_content, may_ignore_tag_changes, overlap_uses_of_row, rule_input,
 };
 pub use outputs::{
     GuessedRead, NextOutputs, OutputChanges, OutputSimulation, PassedValue, PlannedOutputs,

@@ -60,7 +60,7 @@ pub(super) use import_risks::find_import_risks;
 pub(super) use imported_objects::{
     explain_regenerated_name, explain_replacement, generates_new_values,
 };
-pub use known_parts::{KnownId, KnownParts, MissingPart, find_known_parts, find_recorded_key};
+pub use known_parts::{KnownParts, MissingPart, find_known_parts, find_recorded_key};
 pub(super) use lookup_names::{asks_for_other_object, is_instantiated, searches};
 pub use object_names::is_plain_name;
 pub(super) use object_names::name_argument;

@@ -37,7 +37,7 @@ mod using_blocks;
 mod written_searches;
 
 pub(super) use declared_names::predict_ids;
-pub use declared_names::{DeclaredName, LinkedBlock};
+pub use declared_names::{LinkedBlock, WrittenInstance};
 pub use edited_uses::{UseEdit, find_use_edit};
 pub(super) use ended_names::{find_ended_names, list_likely_renamed};
 pub use exported_objects::{Export, ExportedObject};

@@ -54,21 +54,16 @@ pub enum NameForm {
     Generated,
     /// The predicted ID of a new object.
     Id,
-    /// A name that is only correct if a [`Guess`] holds. Names read from state never have this
-    /// form.
-    Guessed(GuessedName),
-}
-
-/// Describes a name that has holes for its unknown inputs, such as
-/// `"shop-${var.env}"`.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub struct GuessedName {
-    pub guess: Guess,
-    /// A hash of which holes the name contains. Two guessed names with different inputs may
-    /// be equal in reality, even though their hashes differ.
-    pub inputs: WordHash,
-    /// Whether the text around the holes is more than a common word.
-    pub has_distinctive_text: bool,
+    /// A name such as `shop-<var.env>`, which is only correct if a [`Guess`] holds. Names read from
+    /// state never have this form.
+    Guessed {
+        guess: Guess,
+        /// A hash of the name's holes. Two names with different ones may be equal in reality, even
+        /// though their hashes differ.
+        holes: WordHash,
+        /// Whether the text around the holes is more than a common word.
+        is_distinctive: bool,
+    },
 }
 
 /// An assumption that a name or a match depends on, ordered from safest to riskiest.
@@ -89,7 +84,7 @@ impl NameForm {
     /// Returns the name used in cached state, which must stay stable across releases.
     pub fn as_str(self) -> &'static str {
         match self {
-            Self::Common | Self::Guessed(_) => "common",
+            Self::Common | Self::Guessed { .. } => "common",
             Self::Word => "word",
             Self::Compound | Self::Host => "compound",
             Self::Generated | Self::Id => "generated",
@@ -105,21 +100,21 @@ impl NameForm {
     pub fn is_distinctive(self) -> bool {
         match self {
             Self::Common => false,
-            Self::Guessed(name) => name.has_distinctive_text,
+            Self::Guessed { is_distinctive, .. } => is_distinctive,
             Self::Word | Self::Compound | Self::Host | Self::Generated | Self::Id => true,
         }
     }
 
     /// Whether the name contains a hole for an unknown variable.
     pub fn has_unknown_inputs(self) -> bool {
-        matches!(self, Self::Guessed(name) if name.inputs != WordHash::new(""))
+        matches!(self, Self::Guessed { holes, .. } if holes != WordHash::new(""))
     }
 
     /// Whether two names with different hashes really differ, whatever values their unknown inputs
     /// have. That is only so if both were built from the same inputs.
     pub fn is_comparable_with(self, other: Self) -> bool {
         let inputs = |form| match form {
-            Self::Guessed(name) => Some((name.guess, name.inputs)),
+            Self::Guessed { guess, holes, .. } => Some((guess, holes)),
             _ => None,
         };
         inputs(self) == inputs(other)

@@ -12,7 +12,7 @@ use gantrycd_identity::{Address, Mode, NoIdentity, ProviderRules};
 use gantrycd_inputs::config::{BlockHeader, ConfigFile, MergedBlock};
 use gantrycd_inputs::project::{NodeId, ResourceId, StackId};
 use gantrycd_language::eval::{PartialText, has_holes};
-use gantrycd_plan::predict::{KnownId, KnownParts, MissingPart, find_known_parts};
+use gantrycd_plan::predict::{KnownParts, MissingPart, find_known_parts};
 use gantrycd_plan::{GapReason, Stack};
 
 use super::{EndpointReport, GapRow, Markup, describe_key, shorten_id};
@@ -67,23 +67,21 @@ pub(crate) enum Need {
 impl Heading {
     fn new(known: &KnownParts, block: &MergedBlock) -> Option<Self> {
         let (mode, resource_type, _) = block.base().resource()?;
-        let text = match (&known.id, &known.missing, mode) {
+        let text = match (known.has_id, &known.missing, mode) {
             (_, MissingPart::Refused(reason), _) => format!("{NO_IDENTITY}: {reason}"),
-            (KnownId::Forms(ids), ..) => {
+            _ if !known.ids.is_empty() => {
                 return Some(Self::Ids {
-                    ids: ids.clone(),
+                    ids: known.ids.clone(),
                     mode,
                     uses_default: known.uses_default,
                 });
             }
-            (KnownId::Absent | KnownId::Possible, _, Mode::Data) => return None,
-            (KnownId::Absent, ..) if !known.keys.is_empty() => {
+            (Some(false) | None, _, Mode::Data) => return None,
+            (Some(false), ..) if !known.keys.is_empty() => {
                 return Some(Self::Keys(NO_IDENTITY, known.keys.clone()));
             }
-            (KnownId::Absent, ..) if find_key_rule(resource_type).is_some() => {
-                NO_IDENTITY.to_owned()
-            }
-            (KnownId::Absent, ..) => format!("{NO_IDENTITY}. Not checked for duplicates"),
+            (Some(false), ..) if find_key_rule(resource_type).is_some() => NO_IDENTITY.to_owned(),
+            (Some(false), ..) => format!("{NO_IDENTITY}. Not checked for duplicates"),
             (_, MissingPart::Tags, _) => UNKNOWN.to_owned(),
             _ if known.keys.is_empty() => UNKNOWN.to_owned(),
             _ => return Some(Self::Keys(UNKNOWN, known.keys.clone())),
@@ -188,7 +186,7 @@ impl MissingIdentity {
             resource_type,
         };
         if snapshot.registry.provider(&source).is_err() {
-            known.id = KnownId::Absent;
+            (known.ids, known.has_id) = (Vec::new(), Some(false));
             if mode == Mode::Managed && OverlapType::find(resource_type).is_none() {
                 known.missing = MissingPart::Refused(NoIdentity::UnsupportedProvider);
             }
@@ -213,7 +211,9 @@ struct Subject<'a> {
 
 impl Subject<'_> {
     fn explain(&self, known: &KnownParts) -> (Option<String>, Need) {
-        match (&known.missing, &known.id) {
+        let ids = &known.ids;
+        let is_complete = !ids.is_empty() && are_complete(ids);
+        match (&known.missing, known.has_id) {
             (MissingPart::Refused(_), _) => (None, Need::Nothing),
             (MissingPart::NoInstance, _) => {
                 let values = if self.stack.has_unverifiable_defaults() {
@@ -226,34 +226,33 @@ impl Subject<'_> {
                 );
                 (Some(reason), Need::Instances)
             }
-            (_, KnownId::Possible) if !self.has_compared_arguments() => {
+            (_, None) if !self.has_compared_arguments() => {
                 (Some(NO_FORM.to_owned()), Need::Nothing)
             }
-            (_, KnownId::Absent | KnownId::Possible) => self.explain_by_arguments(&known.keys),
+            (_, Some(false) | None) => self.explain_by_arguments(&known.keys),
             // A syntax error may hide an argument that is part of the ID, or a gantrycd tag.
-            (MissingPart::Arguments { .. } | MissingPart::Tags, KnownId::Forms(ids))
-                if are_complete(ids)
-                    && let Some(gap @ GapReason::UnreadableFile) = self.find_gap() =>
+            (MissingPart::Arguments { .. } | MissingPart::Tags, _)
+                if is_complete && let Some(gap @ GapReason::UnreadableFile) = self.find_gap() =>
             {
                 let phrase = GapRow::of(gap).phrase;
                 (Some(format!("Not compared yet ({phrase})")), Need::Nothing)
             }
-            (MissingPart::Arguments { .. }, KnownId::Forms(ids)) if are_complete(ids) => {
+            (MissingPart::Arguments { .. }, _) if is_complete => {
                 let reason = "Not compared by ID, because the cloud may reject or rewrite this one";
                 (Some(reason.to_owned()), Need::Nothing)
             }
-            (MissingPart::Tags, KnownId::Forms(ids)) if are_complete(ids) => {
+            (MissingPart::Tags, _) if is_complete => {
                 let (cause, need) = self.explain_id(&known.missing, known.uses_default);
                 (Some(capitalize(&cause)), need)
             }
-            (missing, KnownId::Forms(ids)) => {
+            (missing, _) if !ids.is_empty() => {
                 let (cause, need) = self.explain_id(missing, known.uses_default);
                 // An emulator's IDs may not even have this form.
-                let is_evident = !are_complete(ids) && !matches!(missing, MissingPart::Endpoint);
+                let is_evident = !is_complete && !matches!(missing, MissingPart::Endpoint);
                 let reason = format!("Not compared by ID, because {cause}");
                 ((!is_evident).then_some(reason), need)
             }
-            (missing, KnownId::WithoutForm) => {
+            (missing, Some(true)) => {
                 let (cause, need) = self.explain_id(missing, known.uses_default);
                 (Some(capitalize(&cause)), need)
             }

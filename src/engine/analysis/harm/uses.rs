@@ -21,5 +21,5 @@ pub(crate) use harm::find_harmed_users;
 pub(crate) use id_users::IdUsers;
 pub(crate) use needed_rows::users_of;
 pub use needed_rows::{find_deletion_blocker, is_needed_by_others, row_coverage};
-pub(crate) use searches::{has_blocks_of_type, waiting_for_tags};
+pub(crate) use searches::waiting_for_tags;
 pub(crate) use second_matches::find_second_matches;

@@ -51,7 +51,7 @@ impl OlderSnapshot {
     fn list_colliding_addresses<'a>(&self, old: &'a Stack) -> impl Iterator<Item = &'a Address> {
         let mut groups: HashMap<_, Vec<_>> = HashMap::new();
         for new in old.new_names.iter().filter(|new| new.is_exclusive) {
-            let group = groups.entry((&new.name, new.configuration));
+            let group = groups.entry((new.key, new.configuration));
             group.or_default().push(new);
         }
         let fails_if_taken = |new: &&NewName| {
@@ -63,14 +63,14 @@ impl OlderSnapshot {
             ResourceType::find(&new.address.resource_type).on_conflict(&argument)
                 == Some(OnConflict::Fails)
         };
-        groups.retain(|(name, _), rivals| {
+        groups.retain(|(key, _), rivals| {
             rivals.len() > 1
                 && rivals.iter().all(fails_if_taken)
                 && self
                     .current
                     .stacks
                     .try_plan(old.id)
-                    .is_some_and(|stack| stack.new_names.iter().any(|it| it.name == **name))
+                    .is_some_and(|stack| stack.new_names.iter().any(|it| it.key == *key))
         });
         groups.into_values().flatten().map(|new| &new.address)
     }

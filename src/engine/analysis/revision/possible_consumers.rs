@@ -99,7 +99,7 @@ struct ChangedName<'a> {
     owner: NameOwner<'a>,
     /// The base version of the stack that declares the name, and the resource's address in it.
     resource: (&'a LazyStack, Address),
-    /// The object's ID with a placeholder for the scope, if no other part is unknown.
+    /// The object's ID with a hole for the scope, if no other part is unknown.
     unscoped_id: Option<String>,
 }
 
@@ -130,8 +130,8 @@ impl<'a> ChangedBlocks<'a> {
 fn list_lost(older: &OlderSnapshot, stacks: Versions<&LazyStack>) -> BTreeSet<Address> {
     let Versions { old, new } = stacks;
     let names = |it: &LazyStack| -> BTreeSet<_> {
-        let declared = it.argument_ids().declared.iter();
-        declared.map(|it| (it.name.id, it.name.words)).collect()
+        let declared = it.argument_ids().declared_names();
+        declared.map(|(_, it)| (it.id, it.words)).collect()
     };
     let may_lose = match new.state {
         Some(_) => !old.has_same_changes(new) || names(old) != names(new),
@@ -168,9 +168,9 @@ fn list_names<'a>(
             }),
         );
     };
-    for declared in old.argument_ids().declared.iter() {
-        if let Some(address) = Address::parse(&declared.block.address).filter(&is_wanted) {
-            add(&address, NameOwner::declared(facts, declared), None);
+    for (instance, name) in old.argument_ids().declared_names() {
+        if let Some(address) = Address::parse(&instance.block.address).filter(&is_wanted) {
+            add(&address, NameOwner::declared(facts, instance, *name), None);
         }
     }
     let records = old.temporary_records();
@@ -213,7 +213,7 @@ impl<'a> ConsumerSearch<'a> {
             users.filter(|it| may_mean_in_same_scope(claims, it, name.owner, configured)),
         );
         // Cached state only keeps the hash of an ARN, so we have to complete the ID with each
-        // consumer's own account, or the placeholder for an unknown one, and look for that.
+        // consumer's own account, or the hole for an unknown one, and look for that.
         if let Some(id) = &name.unscoped_id {
             for scope in self.stacks_by_scope.keys().chain([&Hole::SCOPE.as_str()]) {
                 let stacks = self.stacks_by_scope.get(scope);

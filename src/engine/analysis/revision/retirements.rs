@@ -147,7 +147,9 @@ fn list_deleted_blocks<'a>(
     }
     let [old, new] = [older, current].map(|snapshot| {
         let ids = snapshot.stacks.lazy(stack).argument_ids();
-        let named = ids.declared.iter().map(|it| it.block.address.as_str());
+        let named = ids
+            .declared_names()
+            .map(|(it, _)| it.block.address.as_str());
         let exported = ids.exported.iter().map(|it| it.block.address.as_str());
         named
             .chain(exported)

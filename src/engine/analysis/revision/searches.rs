@@ -16,16 +16,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use gantrycd_base::versions::Versions;
-use gantrycd_claims::{RowRef, owners_found_by, searches_of};
+use gantrycd_claims::{RowRef, owners_found_by, searches_of, stacks_providing, stacks_using};
 use gantrycd_identity::mention::opaque_id;
-use gantrycd_identity::search::SearchType;
 use gantrycd_identity::{Address, IdHash};
 use gantrycd_inputs::project::{AssumedRead, StackId};
 use gantrycd_plan::uses::{WrittenObject, WrittenSearch};
 use gantrycd_plan::{LazyStack, PlaceMatch};
 
 use super::OlderSnapshot;
-use crate::harm::uses::has_blocks_of_type;
 use crate::snapshot::Snapshot;
 
 /// A lookup in the base revision, resolved to the stack that owns its result. `reader` and `owner`
@@ -185,13 +183,12 @@ pub(super) fn list_searches<'a>(
     snapshot: &'a Snapshot,
     types: &BTreeSet<&str>,
 ) -> impl Iterator<Item = (&'a LazyStack, &'a WrittenSearch)> {
-    let stacks = snapshot.stacks.iter_lazy().filter(|stack| {
-        let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
-        let blocks = modules.flat_map(|module| module.data_sources());
-        let mut searches =
-            blocks.filter_map(|(_, it)| SearchType::find(it.base().block().label()?));
-        !types.is_empty() && searches.any(|search| types.contains(search.finds))
-    });
+    let stacks = types
+        .iter()
+        .flat_map(|it| stacks_using(&snapshot.claims, it));
+    let stacks = BTreeSet::from_iter(stacks)
+        .into_iter()
+        .map(|id| snapshot.stacks.lazy(id));
     stacks.flat_map(|stack| stack.written_searches().iter().map(|it| (&**stack, it)))
 }
 
@@ -200,18 +197,16 @@ pub(super) fn list_candidates<'a>(
     snapshot: &'a Snapshot,
     search: &WrittenSearch,
 ) -> Vec<(StackId, &'a WrittenObject)> {
-    let mut candidates = Vec::new();
-    for stack in snapshot.stacks.iter_lazy() {
-        if has_blocks_of_type(stack, search.search_type.finds) {
-            let objects = stack.written_objects().iter();
-            candidates.extend(
-                objects
-                    .filter(|it| search.may_find(it))
-                    .map(|it| (stack.id, it)),
-            );
-        }
-    }
-    candidates
+    let stacks = stacks_providing(&snapshot.claims, search.search_type.finds).into_iter();
+    let objects = stacks.flat_map(|id| {
+        snapshot
+            .stacks
+            .lazy(id)
+            .written_objects()
+            .iter()
+            .map(move |it| (id, it))
+    });
+    objects.filter(|(_, it)| search.may_find(it)).collect()
 }
 
 /// Predicts the owner, objects and result of a lookup from the configuration. Returns `None` unless

@@ -15,16 +15,16 @@ use gantrycd_identity::{Address, IdOrigin, Identity, Mode, Realm};
 use gantrycd_inputs::project::{RowId, StackId, StackState, StateAddress, StateIdentity};
 use gantrycd_plan::uses::StackIds;
 use gantrycd_plan::{
-    Action, IdentityAfter, LookupName, NewRead, OnConflict, OverlapUse, PossibleRead, RowServers,
-    Stack, StackOutputs, Successors, Uncertainty,
+    Action, IdentityAfter, LookupName, NewName, NewRead, OnConflict, OverlapUse, PossibleRead,
+    RowServers, Stack, StackOutputs, Successors, Uncertainty,
 };
 use serde::{Deserialize, Serialize};
 
 use crate::index::output_uses::{OutputUse, output_uses, possible_reads};
 use crate::index::packed_uses::PackedUses;
-use crate::index::scoped_names::{ScopedNames, UnscopedName};
 use crate::index::search_results::SearchFacts;
 use crate::index::short_ids::ShortIds;
+use crate::index::types::{TypeKeys, list_types};
 use crate::model::{HarmUncertainty, ObjectKey, Timing};
 
 /// What one stack manages, reads and changes. Source spans are left out, so that most edits produce
@@ -47,8 +47,11 @@ pub struct StackFacts {
     pub(crate) tentative_objects: PackedUses,
     /// The overlap uses of resources with an ignore comment. See [`Stack::ignored_overlap_uses`].
     pub(crate) ignored_overlap_uses: Arc<[OverlapUse]>,
-    pub(crate) unscoped_names: Box<[UnscopedName]>,
-    pub(crate) scoped_names: ScopedNames,
+    /// The unique names of new resources that are fully known apart from their scope.
+    pub(crate) unscoped_names: Box<[NewName]>,
+    /// Whether the stack may never be deployed.
+    pub(crate) is_tentative: bool,
+    pub(crate) types: TypeKeys,
     pub ids: StackIds,
     pub(crate) searches: SearchFacts,
     pub(crate) short_ids: ShortIds,
@@ -147,13 +150,17 @@ impl StackFacts {
             id: stack.id,
             state: StateIdentity::new(stack, stack.state_address.clone()),
             has_empty_state: has_empty_state(stack),
-            scoped_names: ScopedNames::new(objects.iter().chain(&tentative), &stack.overlap_uses),
             objects: PackedUses::new(&objects),
             overlap_uses: stack.overlap_uses.clone(),
             ignored_objects: PackedUses::new(&ignored),
             tentative_objects: PackedUses::new(&tentative),
             ignored_overlap_uses: stack.ignored_overlap_uses.clone(),
-            unscoped_names: UnscopedName::list(stack),
+            unscoped_names: (stack.new_names.iter().chain(&stack.tentative_names))
+                .filter(|it| it.lacks_only_scope && it.missing_scope.is_some())
+                .cloned()
+                .collect(),
+            is_tentative: stack.completeness.is_tentative(),
+            types: list_types(stack),
             ids: StackIds::new(stack),
             searches: SearchFacts::new(stack),
             short_ids: ShortIds::new(stack),
@@ -207,6 +214,15 @@ impl StackFacts {
         self.servers
             .get(row)
             .is_apart_from(other.servers.get(other_row))
+    }
+
+    /// Whether the account, project or subscription `id` appears in any of the stack's identities
+    /// or overlap keys.
+    pub fn may_use_scope(&self, id: &str) -> bool {
+        let id = id.to_ascii_lowercase();
+        let mut keys = self.overlap_uses.iter().filter_map(|used| used.scope());
+        let mut ids = self.objects.keys().iter().map(|key| self.objects.id(key));
+        ids.any(|own| own.contains(&id)) || keys.any(|it| it.scope == id)
     }
 
     /// Lists the states that the stack reads, possibly with repetitions.

@@ -9,6 +9,7 @@ use gantrycd_identity::IdHash;
 use gantrycd_plan::uses::LostIds;
 
 use crate::index::ClaimIndex;
+use crate::index::keys::KeyKind;
 use crate::model::{ObjectKey, RowRef, SharedKey};
 
 /// Lists every resource instance that loses an ID or name, along with what it loses.
@@ -55,11 +56,7 @@ pub fn loss_keys_of_id(claims: &ClaimIndex, id: IdHash) -> impl Iterator<Item = 
 }
 
 pub fn rows_losing(claims: &ClaimIndex, id: IdHash) -> impl Iterator<Item = RowRef> {
-    let owners = claims
-        .id_entries
-        .with_hash(id.into())
-        .iter()
-        .take_while(|entry| !entry.is_reader);
+    let owners = claims.keys[KeyKind::Mention].providers(id.into()).iter();
     owners.map(|entry| claims.facts(entry.stack).row(entry.row))
 }
 

@@ -5,7 +5,7 @@
 //! reads a bucket whose block was deleted.
 
 use gantrycd_identity::Address;
-use gantrycd_plan::{ScopeKey, UniqueName};
+use gantrycd_plan::ScopeKey;
 
 use crate::index::ClaimIndex;
 use crate::index::facts::StackFacts;
@@ -24,14 +24,9 @@ impl StackFacts {
     pub fn managed_ids(&self) -> impl Iterator<Item = ManagedId<'_>> {
         let objects = self.objects.select(|key| !key.is_reader);
         let known = objects.map(|object| (&object.address, &object.id, None));
-        let unscoped = self
-            .unscoped_names
-            .iter()
-            .filter(|it| !it.is_tentative && !it.has_unset_location)
-            .filter_map(|it| match &it.name {
-                UniqueName::Id { id, .. } => Some((&it.address, id, Some(&it.key))),
-                UniqueName::Slot(_) => None,
-            });
+        let unscoped = (self.unscoped_names.iter())
+            .filter(|it| !self.is_tentative && !it.has_unset_location)
+            .filter_map(|it| Some((&it.address, it.id.as_ref()?, it.missing_scope.as_ref())));
         (known.chain(unscoped)).map(|(address, id, missing_scope)| ManagedId {
             address,
             id,
@@ -41,10 +36,6 @@ impl StackFacts {
 }
 
 impl ClaimIndex {
-    pub fn managed_ids(&self) -> impl Iterator<Item = ManagedId<'_>> {
-        self.all_facts().flat_map(StackFacts::managed_ids)
-    }
-
     /// Returns the resource instances that manage or read an object.
     pub fn rows_with_object(&self, key: &ObjectKey) -> Vec<RowRef> {
         let uses = self.object_uses(key);

@@ -9,6 +9,7 @@ use gantrycd_identity::{Address, Server};
 
 use crate::index::ClaimIndex;
 use crate::index::facts::{Manager, ObjectReader, ObjectUse, StackFacts, UseRole};
+use crate::index::keys::KeyKind;
 use crate::index::packed_uses::PackedUses;
 use crate::index::table::{ClaimEntry, object_hash};
 use crate::model::{Duplicate, Harm, ObjectKey, RowRef, Timing, Usage, harm};
@@ -132,7 +133,7 @@ impl ClaimIndex {
 
     pub(crate) fn entries_of(&self, key: &ObjectKey) -> &[ClaimEntry] {
         let hash = object_hash(&key.id, key.realm.as_ref(), &key.resource_type);
-        self.entries.with_hash(hash)
+        self.keys[KeyKind::Object].with_hash(hash)
     }
 
     fn collect_uses(&self, key: &ObjectKey, entries: &[ClaimEntry]) -> ObjectUses<'_> {
@@ -161,7 +162,7 @@ impl ClaimIndex {
     pub fn identity_matches(&self, id: &str) -> IdentityMatches {
         let mut matches = IdentityMatches::default();
         let mut previous = None;
-        let mut entries = self.entries.with_id(id).to_vec();
+        let mut entries = self.keys[KeyKind::Object].with_id(id).to_vec();
         entries.sort_by_key(|entry| (entry.stack, entry.row));
         entries.dedup_by_key(|entry| (entry.stack, entry.row));
         for entry in &entries {

@@ -15,7 +15,7 @@ use imbl::{OrdMap, OrdSet};
 use serde::{Deserialize, Serialize};
 
 use crate::index::ClaimIndex;
-use crate::index::table::ClaimEntry;
+use crate::index::keys::KeyKind;
 use crate::model::RowRef;
 
 /// The recorded results of a stack's data source lookups.
@@ -103,17 +103,12 @@ impl SearchedStacks {
     }
 }
 
-/// Lists the resource instances that own `id` or, if `are_readers` is set, the data sources that
-/// found it. Owners sort first, so listing them doesn't require scanning the readers.
-pub(crate) fn rows_with_id(
-    claims: &ClaimIndex,
-    id: IdHash,
-    are_readers: bool,
-) -> impl Iterator<Item = RowRef> {
-    let entries = claims.search_entries.with_hash(id.into());
-    let (owners, readers) = entries.split_at(entries.partition_point(|it| !it.is_reader));
-    let entries = if are_readers { readers } else { owners };
-    entries
-        .iter()
-        .map(|&ClaimEntry { stack, row, .. }| RowRef { stack, row })
+/// Lists the resource instances that own `id` and that a lookup or an import can find by it.
+pub(crate) fn findable_owners(claims: &ClaimIndex, id: IdHash) -> impl Iterator<Item = RowRef> {
+    let owners = claims.keys[KeyKind::Id].providers(id.into()).iter();
+    owners.filter_map(|entry| {
+        let facts = claims.facts(entry.stack);
+        let key = facts.objects.keys_of(entry.row).first();
+        (key.map_or(!facts.state.is_known(), |it| it.is_found_by_id)).then(|| facts.row(entry.row))
+    })
 }

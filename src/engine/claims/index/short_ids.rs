@@ -27,7 +27,7 @@ use serde::{Deserialize, Serialize};
 use crate::index::facts::{Manager, ObjectReader, ObjectUse, StackFacts, StatePresence, UseRole};
 use crate::index::packed_uses::PackedUses;
 use crate::index::reach::may_mean_object;
-use crate::index::search_results::rows_with_id;
+use crate::index::search_results::findable_owners;
 use crate::index::{ClaimIndex, FactsChange};
 use crate::model::{ObjectKey, RowRef, Timing};
 
@@ -104,7 +104,7 @@ pub fn resolve_short_ids<'a>(
                     let facts = claims.facts(other.stack);
                     may_mean_object(claims, user.into(), facts, other.row, named.hash)
                 };
-                let key = match rows_with_id(claims, named.hash, false).find(may_mean) {
+                let key = match findable_owners(claims, named.hash).find(may_mean) {
                     Some(owner) => claims.object_keys(owner).next()?,
                     None => {
                         let key = named.imported.as_ref()?;

@@ -7,7 +7,7 @@
 use std::hash::BuildHasher;
 use std::sync::{Arc, LazyLock};
 
-use gantrycd_identity::{IdHash, Realm};
+use gantrycd_identity::Realm;
 use gantrycd_inputs::project::{RowId, StackId};
 use imbl::Vector;
 use rayon::prelude::*;
@@ -30,17 +30,6 @@ pub struct ClaimEntry {
     pub row: RowId,
 }
 
-impl ClaimEntry {
-    pub(crate) fn for_id(stack: StackId, row: RowId, id: IdHash, is_reader: bool) -> Self {
-        Self {
-            hash: id.into(),
-            is_reader,
-            stack,
-            row,
-        }
-    }
-}
-
 /// Hashes an object's identity. The upper 32 bits cover the ID, so that the table can be searched
 /// by ID alone. The lower 32 bits cover the realm and type, because emulators reuse the same IDs
 /// across realms.
@@ -56,6 +45,10 @@ impl SortedEntries {
         entries.par_sort_unstable();
         entries.dedup();
         Self(entries)
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &ClaimEntry> {
+        self.0.iter()
     }
 
     fn by_shard(&self) -> impl Iterator<Item = (usize, &[ClaimEntry])> {
@@ -87,6 +80,17 @@ fn shard_index(hash: u64) -> usize {
 impl ClaimTable {
     pub fn with_hash(&self, hash: u64) -> &[ClaimEntry] {
         self.in_range(hash, hash)
+    }
+
+    /// Returns the entries that provide a key, without scanning those that use it.
+    pub(crate) fn providers(&self, hash: u64) -> &[ClaimEntry] {
+        let all = self.with_hash(hash);
+        &all[..all.partition_point(|it| !it.is_reader)]
+    }
+
+    pub(crate) fn users(&self, hash: u64) -> &[ClaimEntry] {
+        let all = self.with_hash(hash);
+        &all[all.partition_point(|it| !it.is_reader)..]
     }
 
     /// Whether `stack` has an entry with this hash and role.

@@ -38,10 +38,11 @@ use gantrycd_inputs::project::{OtherClaim, StackId, StateIdentity};
 use gantrycd_plan::{Action, OnConflict, OverlapUse, overlap_uses_of_row};
 use rayon::prelude::*;
 
+use crate::index::ClaimIndex;
 use crate::index::facts::{ObjectUse, StackFacts, UseRole};
+use crate::index::keys::{ChangedKeys, KeyKind};
 use crate::index::packed_uses::UseKey;
-use crate::index::table::{ClaimEntry, SortedEntries};
-use crate::index::{ClaimIndex, FactsChange, OptionalFacts};
+use crate::index::table::ClaimEntry;
 use crate::model::{
     AffectedConsumer, AffectedConsumers, Conflict, ConflictSubject, Harm, HarmUncertainty, RowRef,
     Timing, Usage, harm,
@@ -148,22 +149,12 @@ impl<'a> KeyUsers<'a> {
     }
 }
 
-/// Updates the key table and recomputes the affected overlaps, returning the keys whose overlaps
-/// changed. `claims` must already contain the new facts.
-pub(crate) fn update_overlaps(claims: &mut ClaimIndex, changes: &[FactsChange]) -> Vec<OverlapKey> {
-    let old = changes
-        .iter()
-        .flat_map(|it| differing_entries(&it.old, &it.new));
-    let new = changes
-        .par_iter()
-        .map(|it| differing_entries(&it.new, &it.old).collect::<Vec<_>>());
-    let old_entries = SortedEntries::new(old.clone().collect());
-    let new_entries = SortedEntries::new(new.collect::<Vec<_>>().concat());
-    claims.key_entries.replace(&old_entries, &new_entries);
-
+/// Recomputes the overlaps of the `changed` keys, and returns those whose overlaps are different now.
+pub(crate) fn update_overlaps(claims: &mut ClaimIndex, changed: &ChangedKeys) -> Vec<OverlapKey> {
     // A changed key must be examined if several stacks use it, or if it had an overlap before.
-    let old_keys = old.map(|entry| entry.hash.into());
-    let shared = [old_entries, new_entries].map(|it| claims.key_entries.filter_shared(&it));
+    let old_keys = changed.old.iter().map(|entry| entry.hash.into());
+    let shared =
+        [&changed.old, &changed.new].map(|it| claims.keys[KeyKind::Overlap].filter_shared(it));
     let shared = shared
         .iter()
         .flat_map(|it| it.chunk_by(|a, b| a.hash == b.hash));
@@ -203,7 +194,7 @@ pub(crate) fn overlapping_keys(
 }
 
 pub(crate) fn has_several_stacks(claims: &ClaimIndex, key: OverlapKey) -> bool {
-    let entries = claims.key_entries.with_hash(key.into());
+    let entries = claims.keys[KeyKind::Overlap].with_hash(key.into());
     entries.first().map(|it| it.stack) != entries.last().map(|it| it.stack)
 }
 
@@ -214,7 +205,11 @@ pub(crate) fn overlaps_of_key(claims: &ClaimIndex, key: OverlapKey) -> &[Conflic
 /// Returns the users of a key, sorted by stack and row. Resources with an ignore comment are
 /// excluded.
 pub(crate) fn key_users(claims: &ClaimIndex, key: OverlapKey) -> impl Iterator<Item = KeyUser<'_>> {
-    users_of_entries(claims, key, claims.key_entries.with_hash(key.into()))
+    users_of_entries(
+        claims,
+        key,
+        claims.keys[KeyKind::Overlap].with_hash(key.into()),
+    )
 }
 
 /// Returns the [users of a key](key_users) within one stack.
@@ -223,7 +218,7 @@ pub(crate) fn key_users_in(
     key: OverlapKey,
     stack: StackId,
 ) -> impl Iterator<Item = KeyUser<'_>> {
-    let all = claims.key_entries.with_hash(key.into());
+    let all = claims.keys[KeyKind::Overlap].with_hash(key.into());
     let rest = &all[all.partition_point(|entry| entry.stack < stack)..];
     users_of_entries(
         claims,
@@ -237,8 +232,7 @@ pub(crate) fn ignored_key_users(
     claims: &ClaimIndex,
     key: OverlapKey,
 ) -> impl Iterator<Item = KeyUser<'_>> {
-    claims
-        .key_entries
+    claims.keys[KeyKind::Overlap]
         .with_hash(key.into())
         .iter()
         .flat_map(move |entry| {
@@ -331,43 +325,6 @@ fn find_overlaps(claims: &ClaimIndex, key: OverlapKey) -> Vec<Conflict> {
         conflict.into_iter().chain(cause.read_overlap(&users))
     });
     conflicts.collect()
-}
-
-/// Returns the table entries in `facts` for the rows whose overlaps may be different in `other`,
-/// another version of the same stack.
-fn differing_entries<'a>(
-    facts: &'a OptionalFacts,
-    other: &'a OptionalFacts,
-) -> impl Iterator<Item = ClaimEntry> + Clone {
-    facts.iter().flat_map(move |facts| {
-        let other = other
-            .as_ref()
-            .filter(|it| it.has_same_state_and_servers(facts));
-        // Identities affect the result too, so comparing the overlap uses isn't enough.
-        let is_same = move |row| {
-            other.is_some_and(|other| {
-                let has_same =
-                    |own, others| overlap_uses_of_row(own, row) == overlap_uses_of_row(others, row);
-                has_same(&facts.overlap_uses, &other.overlap_uses)
-                    && has_same(&facts.ignored_overlap_uses, &other.ignored_overlap_uses)
-                    && other.objects.has_same_uses(&facts.objects, row)
-                    && other
-                        .ignored_objects
-                        .has_same_uses(&facts.ignored_objects, row)
-            })
-        };
-        let rows = [&facts.overlap_uses, &facts.ignored_overlap_uses]
-            .into_iter()
-            .flat_map(|uses| uses.chunk_by(|a, b| a.row == b.row));
-        rows.filter(move |uses| !is_same(uses[0].row))
-            .flatten()
-            .map(|used| ClaimEntry {
-                hash: used.key.into(),
-                is_reader: false,
-                stack: facts.id,
-                row: used.row,
-            })
-    })
 }
 
 impl<'a> KeyUser<'a> {

@@ -16,14 +16,15 @@ use std::collections::BTreeMap;
 
 use gantrycd_identity::partial_id::{find_unknown_part, last_name};
 use gantrycd_identity::{Address, Identity};
-use gantrycd_inputs::project::{OtherClaim, StackId};
-use gantrycd_plan::{ScopeKey, UniqueName};
+use gantrycd_inputs::project::{OtherClaim, RowId, StackId};
+use gantrycd_plan::{NewName, ScopeKey, overlap_uses_of_row};
 use rayon::prelude::*;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::index::ClaimIndex;
 use crate::index::facts::{StackFacts, UseRole};
-use crate::index::scoped_names::{UnscopedName, short_hash};
+use crate::index::keys::{KeyKind, hash_key};
+use crate::index::types::stacks_providing;
 
 /// The maximum number of colliding stacks to consider per name, since one name can occur in
 /// thousands of stacks.
@@ -59,14 +60,11 @@ struct NameUser<'a> {
     scope: OtherScope<'a>,
 }
 
-/// The stacks that use each name, sorted.
-type NameUsers<'a> = FxHashMap<&'a UniqueName, Vec<NameUser<'a>>>;
+/// The stacks that use each [`NewName::key`], sorted.
+type NameUsers<'a> = FxHashMap<u64, Vec<NameUser<'a>>>;
 
-/// The names that are IDs, indexed by resource type and by the ID's last segment, which is the same
-/// in every scope.
-type IdsByEnd<'a> = FxHashMap<(&'a str, &'a str), Vec<&'a UniqueName>>;
-
-/// An index from each name with an unknown scope to all stacks that use that name.
+/// The users of each name with an unknown scope. Many stacks can share a name, so each is only looked up
+/// once.
 pub struct UnscopedNames<'a> {
     claims: &'a ClaimIndex,
     users: NameUsers<'a>,
@@ -74,9 +72,16 @@ pub struct UnscopedNames<'a> {
 
 impl<'a> UnscopedNames<'a> {
     pub fn new(claims: &'a ClaimIndex) -> Self {
+        let names = claims.all_facts().flat_map(list_names);
+        let names: FxHashMap<_, _> = names.map(|(it, _)| (it.key, it)).collect();
+        let users = names.into_par_iter().map(|(key, name)| {
+            let mut users = Vec::from_iter(list_users(claims, name).map(|(user, _)| user));
+            users.sort_unstable();
+            (key, users)
+        });
         Self {
             claims,
-            users: find_name_users(claims),
+            users: users.collect(),
         }
     }
 
@@ -125,20 +130,13 @@ pub fn find_same_name<'a>(
     address: &Address,
     other: StackId,
 ) -> Option<&'a Address> {
-    let other = claims.facts(other);
     let names = claims.facts(stack).unscoped_names.iter();
-    names.filter(|it| it.address == *address).find_map(|own| {
-        if let Some(unscoped) = other.unscoped_names.iter().find(|it| it.name == own.name) {
-            return Some(&unscoped.address);
-        }
-        let UniqueName::Id { id, .. } = &own.name else {
-            return None;
-        };
-        let mut scoped = other.likely_objects().flat_map(|all| {
-            all.select(|key| !key.is_reader && find_unknown_part(id, all.id(key)).is_some())
-        });
-        Some(&scoped.next()?.address)
-    })
+    let users = names
+        .filter(|it| it.address == *address)
+        .flat_map(|it| list_users(claims, it));
+    users
+        .filter(|(it, _)| it.stack == other)
+        .find_map(|(_, address)| address)
 }
 
 /// Lists the other stacks that would manage the object with this identity if their unknown scope
@@ -146,111 +144,77 @@ pub fn find_same_name<'a>(
 pub fn list_possible_managers<'a>(
     claims: &'a ClaimIndex,
     stack: StackId,
-    identity: &'a Identity,
-) -> impl Iterator<Item = (StackId, &'a ScopeKey)> {
-    let is_same = move |it: &&UnscopedName| match &it.name {
-        UniqueName::Id { id, realm, .. } => {
-            last_name(id) == last_name(&identity.id)
-                && *realm == identity.realm
-                && find_unknown_part(id, &identity.id).is_some()
-        }
-        UniqueName::Slot(_) => false,
+    (resource_type, identity): (&str, &'a Identity),
+) -> impl Iterator<Item = (StackId, &'a ScopeKey)> + use<'a> {
+    let is_same = move |(it, _): &(&NewName, _)| {
+        it.realm == identity.realm
+            && (it.id.as_ref()).is_some_and(|id| {
+                last_name(id) == last_name(&identity.id)
+                    && find_unknown_part(id, &identity.id).is_some()
+            })
     };
-    claims.all_facts().filter_map(move |other| {
-        let mut names = other.unscoped_names.iter().filter(|it| !it.is_ignored);
-        let name = names.find(is_same)?;
-        (!may_be_one_stack(claims.facts(stack), other)).then_some((other.id, &name.key))
-    })
+    stacks_providing(claims, resource_type)
+        .into_iter()
+        .filter_map(move |other| {
+            let other = claims.facts(other);
+            let (_, key) = list_names(other).find(is_same)?;
+            (!may_be_one_stack(claims.facts(stack), other)).then_some((other.id, key))
+        })
 }
 
-fn find_name_users(claims: &ClaimIndex) -> NameUsers<'_> {
-    let mut users = NameUsers::default();
-    for facts in claims.all_facts() {
-        for unscoped in facts.unscoped_names.iter().filter(|it| !it.is_ignored) {
-            users.entry(&unscoped.name).or_default().push(NameUser {
-                is_unknown: true,
-                stack: facts.id,
-                scope: OtherScope::Unknown(&unscoped.key),
-            });
-        }
-    }
-    let mut ids = IdsByEnd::default();
-    for &name in users.keys() {
-        if let UniqueName::Id {
-            id, resource_type, ..
-        } = name
-        {
-            let end = (resource_type.as_str(), last_name(id));
-            ids.entry(end).or_default().push(name);
-        }
-    }
-    let hashes: FxHashSet<_> = users
-        .keys()
-        .map(|name| match name {
-            UniqueName::Id { id, .. } => short_hash(last_name(id)),
-            UniqueName::Slot(key) => short_hash(key),
-        })
-        .collect();
-    let known = claims
-        .all_facts()
-        .filter(|facts| facts.scoped_names.0.iter().any(|it| hashes.contains(it)))
-        .collect::<Vec<_>>()
-        .into_par_iter();
-    let known = known.flat_map_iter(|facts| {
-        let names = scoped_ids(facts, &ids, &hashes).chain(scoped_slots(facts, &users));
-        names
-            .map(|(name, scope)| (name, facts.id, scope))
-            .collect::<Vec<_>>()
+/// Lists the names that are compared with other stacks, each with the `scopes` entry that it lacks.
+fn list_names(facts: &StackFacts) -> impl Iterator<Item = (&NewName, &ScopeKey)> + Clone {
+    let names = facts.unscoped_names.iter().filter(|it| !it.is_ignored);
+    names.filter_map(|it| Some((it, it.missing_scope.as_ref()?)))
+}
+
+/// Lists the resources that take `name` in some scope after their next apply. A slot in a known scope
+/// has no address.
+fn list_users<'a>(
+    claims: &'a ClaimIndex,
+    name: &'a NewName,
+) -> impl Iterator<Item = (NameUser<'a>, Option<&'a Address>)> {
+    let table = &claims.keys[KeyKind::UniqueName];
+    let to_user = |stack, scope| NameUser {
+        is_unknown: matches!(scope, OtherScope::Unknown(_)),
+        stack,
+        scope,
+    };
+    let unknown = table.users(name.key).iter().filter_map(move |entry| {
+        let other = &claims.facts(entry.stack).unscoped_names[entry.row.index()];
+        let scope = OtherScope::Unknown(other.missing_scope.as_ref()?);
+        (!other.is_ignored).then(|| (to_user(entry.stack, scope), Some(&other.address)))
     });
-    for (name, stack, scope) in known.collect::<Vec<_>>() {
-        users.entry(name).or_default().push(NameUser {
-            is_unknown: false,
-            stack,
-            scope: OtherScope::Known(scope),
-        });
-    }
-    users.values_mut().for_each(|users| users.sort_unstable());
-    users
-}
-
-/// Finds the `wanted` IDs that a stack manages after its next apply, each with the scope taken from
-/// the full ID.
-fn scoped_ids<'a>(
-    facts: &'a StackFacts,
-    wanted: &IdsByEnd<'a>,
-    hashes: &FxHashSet<u32>,
-) -> impl Iterator<Item = (&'a UniqueName, &'a str)> {
-    let objects = facts.likely_objects().flat_map(|all| {
-        all.select(|key| {
-            key.timing.is_planned() && hashes.contains(&short_hash(last_name(all.id(key))))
-        })
+    let key = name
+        .id
+        .as_deref()
+        .map_or(name.key, |id| hash_key(last_name(id)));
+    let known = table.providers(key).iter().filter_map(move |entry| {
+        let (scope, address) = find_scope(claims.facts(entry.stack), entry.row, name)?;
+        Some((to_user(entry.stack, OtherScope::Known(scope)), address))
     });
-    let objects =
-        objects.filter(|it| matches!(it.role, UseRole::Manager(role) if role.has_provider_id));
-    objects.flat_map(|object| {
-        let end = (object.address.resource_type.as_str(), last_name(&object.id));
-        let names = wanted.get(&end).into_iter().flatten();
-        names.filter_map(move |&name| match name {
-            UniqueName::Id { id, realm, .. } if *realm == object.realm => {
-                Some((name, find_unknown_part(id, &object.id)?))
-            }
-            _ => None,
-        })
-    })
+    unknown.chain(known)
 }
 
-/// Finds the `wanted` slots, such as unique names, that a stack occupies after its next apply, each
-/// with its scope.
-fn scoped_slots<'a>(
+/// Returns the scope in which a resource instance has `name` after its next apply, if it does.
+fn find_scope<'a>(
     facts: &'a StackFacts,
-    wanted: &NameUsers<'a>,
-) -> impl Iterator<Item = (&'a UniqueName, &'a str)> {
-    let uses = facts.overlap_uses.iter().filter(|used| used.stays());
-    uses.filter_map(|used| {
-        let scope = used.scope()?;
-        let (name, _) = wanted.get_key_value(&UniqueName::Slot(scope.unscoped_key?))?;
-        Some((*name, &*scope.scope))
-    })
+    row: RowId,
+    name: &NewName,
+) -> Option<(&'a str, Option<&'a Address>)> {
+    let Some(id) = &name.id else {
+        let uses = overlap_uses_of_row(&facts.overlap_uses, row).iter();
+        let mut scopes = uses.filter(|it| it.stays()).filter_map(|it| it.scope());
+        let found = scopes.find(|it| it.unscoped_key == Some(name.key.into()))?;
+        return Some((&found.scope, None));
+    };
+    let objects = facts.likely_objects().flat_map(|all| all.of_row(row));
+    let mut objects = objects.filter(|it| {
+        it.timing.is_planned()
+            && matches!(it.role, UseRole::Manager(role) if role.has_provider_id)
+            && (&it.address.resource_type, &it.realm) == (&name.address.resource_type, &name.realm)
+    });
+    objects.find_map(|it| Some((find_unknown_part(id, &it.id)?, Some(&it.address))))
 }
 
 fn largest_collision<'a>(
@@ -260,14 +224,11 @@ fn largest_collision<'a>(
     may_collide: impl Fn(&ScopeKey, &NameUser) -> bool,
 ) -> Option<PossibleCollision<'a>> {
     let mut verdicts = BTreeMap::new();
-    let wanted = facts
-        .unscoped_names
-        .iter()
-        .filter(|it| !it.is_ignored && is_wanted(&it.address));
-    for unscoped in wanted.clone() {
-        let others = users[&unscoped.name].iter().filter(|user| {
-            let verdict = verdicts.entry((&unscoped.key, **user));
-            *verdict.or_insert_with(|| may_collide(&unscoped.key, user))
+    let wanted = list_names(facts).filter(|(it, _)| is_wanted(&it.address));
+    for (name, key) in wanted.clone() {
+        let others = users[&name.key].iter().filter(|user| {
+            let verdict = verdicts.entry((key, **user));
+            *verdict.or_insert_with(|| may_collide(key, user))
         });
         others.take(MAX_CANDIDATES).for_each(drop);
     }
@@ -275,9 +236,9 @@ fn largest_collision<'a>(
     let collisions = verdicts.into_keys().rev().map(|(key, user)| {
         let names = wanted.clone();
         let names =
-            names.filter(|it| it.key == *key && users[&it.name].binary_search(&user).is_ok());
-        let has_unset_location = names.clone().any(|it| it.has_unset_location);
-        let mut addresses: Vec<_> = names.map(|unscoped| &unscoped.address).collect();
+            names.filter(|(it, own)| *own == key && users[&it.key].binary_search(&user).is_ok());
+        let has_unset_location = names.clone().any(|(it, _)| it.has_unset_location);
+        let mut addresses: Vec<_> = names.map(|(it, _)| &it.address).collect();
         addresses.sort_unstable();
         addresses.dedup();
         PossibleCollision {

@@ -26,6 +26,7 @@ use crate::index::output_uses::OutputUse;
 use crate::index::packed_uses::PackedUses;
 use crate::index::search_results::SearchFacts;
 use crate::index::short_ids::ShortIds;
+use crate::index::types::to_type_keys;
 use crate::model::{ObjectKey, Timing};
 
 /// The stacks in other repositories that share something with this checkout.
@@ -249,7 +250,12 @@ impl FactsBuilder {
             ignored_objects: PackedUses::new(&[]),
             tentative_objects: PackedUses::new(&[]),
             ignored_overlap_uses: Default::default(),
-            scoped_names: Default::default(),
+            is_tentative: false,
+            types: to_type_keys(
+                self.objects
+                    .iter()
+                    .map(|it| (it.address.mode, &*it.address.resource_type)),
+            ),
             unscoped_names: Box::default(),
             ids: self.ids.finish(),
             searches: SearchFacts::default(),

@@ -17,6 +17,7 @@ use rustc_hash::FxHashSet;
 
 use crate::index::ClaimIndex;
 use crate::index::facts::{ObjectReader, ObjectUse, StackFacts, UseRole};
+use crate::index::types::stacks_using;
 use crate::model::{ObjectKey, RowRef, SharedKey};
 use crate::reads::readers::Reader;
 
@@ -42,10 +43,13 @@ pub(crate) fn alias_readers<'a>(claims: &'a ClaimIndex, alias: &ObjectKey) -> Ve
     let Some(object_type) = ResourceType::find(&alias.resource_type).alias_of else {
         return Vec::new();
     };
-    let uses = claims.all_facts().flat_map(|facts| {
-        let readers = facts.objects.select(|key| key.is_reader);
-        readers.map(move |used| (facts.id, used))
-    });
+    let uses = stacks_using(claims, object_type)
+        .into_iter()
+        .flat_map(|stack| {
+            let facts = claims.facts(stack);
+            let readers = facts.objects.select(|key| key.is_reader);
+            readers.map(move |used| (facts.id, used))
+        });
     let is_needed = |used: &ObjectUse| {
         let UseRole::Reader(ObjectReader {
             name: Some(name), ..

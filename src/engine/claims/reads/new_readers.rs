@@ -15,25 +15,15 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_identity::ResourceType;
-use gantrycd_inputs::project::{RowId, StackId};
+use gantrycd_inputs::project::StackId;
 use gantrycd_plan::{LookupName, NewRead};
 
+use crate::index::ClaimIndex;
 use crate::index::facts::{ObjectReader, StackFacts};
+use crate::index::keys::{KeyKind, hash_read_id};
 use crate::index::object_uses::ObjectUser;
-use crate::index::table::{ClaimEntry, SortedEntries, object_hash};
-use crate::index::{ClaimIndex, FactsChange};
 use crate::model::{AffectedConsumer, ObjectKey, SharedKey};
 use crate::reads::readers::Reader;
-
-pub(crate) fn update_new_reads(claims: &mut ClaimIndex, changes: &[FactsChange]) {
-    let old = changes.iter().filter_map(|change| change.old.as_deref());
-    let new = changes.iter().filter_map(|change| change.new.as_deref());
-    claims.read_entries.replace(
-        &SortedEntries::new(old.flat_map(read_entries).collect()),
-        &SortedEntries::new(new.flat_map(read_entries).collect()),
-    );
-}
 
 /// Returns the removed objects that new reads in `stacks` ask for.
 pub(crate) fn objects_of_new_reads(
@@ -102,9 +92,8 @@ pub fn new_reads_of<'a>(
     claims: &'a ClaimIndex,
     key: &ObjectKey,
 ) -> impl Iterator<Item = (&'a StackFacts, &'a NewRead)> {
-    let entries = claims
-        .read_entries
-        .with_hash(lookup_hash(&key.resource_type, &key.id));
+    let entries =
+        claims.keys[KeyKind::NewRead].with_hash(hash_read_id(&key.resource_type, &key.id));
     let reads = entries.iter().map(|entry| {
         let stack = claims.facts(entry.stack);
         (stack, &stack.new_reads[entry.row.index()])
@@ -112,29 +101,4 @@ pub fn new_reads_of<'a>(
     reads.filter(|(stack, read)| {
         read.asks_for(&key.resource_type, &key.id) && stack.has_realm(key.realm.as_ref())
     })
-}
-
-fn lookup_hash(resource_type: &str, id: &str) -> u64 {
-    object_hash(
-        &ResourceType::find(resource_type).to_lookup_id(id),
-        None,
-        resource_type,
-    )
-}
-
-/// Lists the table entries for a stack's new reads. Each entry's `row` holds an index into
-/// `new_reads` instead of a real row.
-fn read_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
-    facts
-        .new_reads
-        .iter()
-        .enumerate()
-        .filter_map(|(position, read)| {
-            Some(ClaimEntry {
-                hash: lookup_hash(read.object_type(), read.id.as_ref()?),
-                is_reader: true,
-                stack: facts.id,
-                row: RowId::new(position),
-            })
-        })
 }

@@ -21,6 +21,7 @@ use gantrycd_inputs::project::{StackId, StateAddress};
 use gantrycd_plan::{Action, ShapeChange, Uncertainty};
 
 use crate::index::ClaimIndex;
+use crate::index::keys::{KeyKind, hash_key};
 use crate::index::output_uses::OutputUse;
 use crate::managers::overlaps::overlapping_keys;
 use crate::model::{
@@ -44,7 +45,10 @@ fn possible_readers(
     state: &StateAddress,
     name: &str,
 ) -> impl Iterator<Item = AffectedConsumer> {
-    claims.all_facts().filter_map(move |reader| {
+    let entries = [Some(name), None].map(|it| claims.keys[KeyKind::Output].users(hash_key(it)));
+    let readers = BTreeSet::from_iter(entries.into_iter().flatten().map(|it| it.stack));
+    readers.into_iter().filter_map(move |reader| {
+        let reader = claims.facts(reader);
         let read = reader
             .possible_reads
             .iter()

@@ -21,37 +21,32 @@ use gantrycd_identity::search::SearchType;
 use gantrycd_inputs::project::{RowId, StackId};
 
 use crate::index::facts::StackFacts;
+use crate::index::keys::KeyKind;
 use crate::index::losses::loss_key;
 use crate::index::reach::{can_use_id, may_mean_object};
-use crate::index::search_results::{SearchResult, rows_with_id};
-use crate::index::table::{ClaimEntry, SortedEntries};
+use crate::index::search_results::{SearchResult, findable_owners};
 use crate::index::{ClaimIndex, FactsChange};
 use crate::model::{RowRef, SharedKey};
 
-/// Updates the table of found and owned IDs, and returns the stacks whose lookup results may now
+/// Finds the stacks that own the results of lookups, and returns those whose lookup results may now
 /// have a different owner.
 pub(crate) fn update_searches(
     claims: &mut ClaimIndex,
     changes: &[FactsChange],
 ) -> BTreeSet<StackId> {
-    let (mut old, mut new, mut readers) = (Vec::new(), Vec::new(), BTreeSet::new());
-    for change in changes {
-        let versions = [change.old.as_deref(), change.new.as_deref()];
-        for (entries, facts) in [&mut old, &mut new].into_iter().zip(versions) {
-            for entry in facts.into_iter().flat_map(search_entries) {
-                if !entry.is_reader
-                    && !has_same_object(change.old.as_deref(), change.new.as_deref(), entry.row)
-                {
-                    let found = claims.search_entries.with_hash(entry.hash).iter();
-                    readers.extend(found.filter(|it| it.is_reader).map(|it| it.stack));
-                }
-                entries.push(entry);
+    let mut readers = BTreeSet::new();
+    // If every stack is new, all readers are examined anyway.
+    let is_first =
+        changes.len() == claims.stacks.len() && changes.iter().all(|it| it.old.is_none());
+    for change in changes.iter().filter(|_| !is_first) {
+        let (old, new) = (change.old.as_deref(), change.new.as_deref());
+        for (row, id) in old.iter().chain(&new).flat_map(|it| &it.ids.owned.ids) {
+            if !has_same_object(old, new, *row) {
+                let found = claims.keys[KeyKind::Id].users((*id).into());
+                readers.extend(found.iter().map(|it| it.stack));
             }
         }
     }
-    claims
-        .search_entries
-        .replace(&SortedEntries::new(old), &SortedEntries::new(new));
     let changed = changes.iter().map(|change| change.stack);
     let searching = changed
         .chain(readers.iter().copied())
@@ -140,13 +135,14 @@ pub(crate) fn searches_with_id(
     row: RowId,
     id: IdHash,
 ) -> impl Iterator<Item = RowRef> {
-    let readers = rows_with_id(claims, id, true);
+    let readers = claims.keys[KeyKind::Id].users(id.into()).iter();
+    let readers = readers.map(|it| claims.facts(it.stack).row(it.row));
     readers.filter(move |reader| can_find(claims, *reader, owner, row, id))
 }
 
 /// Returns the resource instances in other stacks that own `id`, which `reader` has found.
 fn owners_of_id(claims: &ClaimIndex, reader: RowRef, id: IdHash) -> impl Iterator<Item = RowRef> {
-    let owners = rows_with_id(claims, id, false);
+    let owners = findable_owners(claims, id);
     owners.filter(move |owner| can_find(claims, reader, claims.facts(owner.stack), owner.row, id))
 }
 
@@ -221,23 +217,4 @@ fn has_same_object(old: Option<&StackFacts>, new: Option<&StackFacts>, row: RowI
     Arc::ptr_eq(&old.ids.owned, &new.ids.owned)
         && (&old.state, old.servers.get(row)) == (&new.state, new.servers.get(row))
         && old.objects.has_same_uses(&new.objects, row)
-}
-
-/// Lists the table entries for the IDs that a stack owns or has found. Owned IDs are limited to
-/// types that a lookup or short ID can refer to. Resources without an identity are only included if
-/// the stack has no real state.
-fn search_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
-    let entry = |row, id, is_reader| ClaimEntry::for_id(facts.id, row, id, is_reader);
-    let owned = facts.ids.owned.ids.iter().filter(|(row, _)| {
-        let key = facts.objects.keys_of(*row).first();
-        key.map_or(!facts.state.is_known(), |key| key.is_found_by_id)
-    });
-    let found = facts
-        .searches
-        .results
-        .iter()
-        .flat_map(move |it| it.ids.iter().map(move |id| entry(it.row, *id, true)));
-    owned
-        .map(move |(row, id)| entry(*row, *id, false))
-        .chain(found)
 }

@@ -15,6 +15,7 @@ use gantrycd_identity::mention::Fit;
 use gantrycd_plan::uses::{LinkedBlock, ObjectName, RowMention};
 
 use crate::index::ClaimIndex;
+use crate::index::keys::KeyKind;
 use crate::index::table::ClaimEntry;
 use crate::model::{Confidence, RowOrStack, RowRef};
 use crate::uses::configured::ConfiguredUses;
@@ -38,7 +39,7 @@ pub(crate) fn has_common_name(
     configured: &ConfiguredUses,
 ) -> bool {
     let name = owner.name.id;
-    let count = claims.name_entries.with_hash(name.into()).len()
+    let count = claims.keys[KeyKind::Name].with_hash(name.into()).len()
         + configured
             .names_with(name)
             .take(COMMON_NAME_THRESHOLD + 1)

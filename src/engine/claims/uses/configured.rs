@@ -5,11 +5,14 @@
 //! is slow, so they aren't part of `StackFacts`. Instead, the caller builds a [`ConfiguredUses`]
 //! when it first needs one.
 
+use std::iter::once;
 use std::sync::Arc;
 
 use gantrycd_identity::IdHash;
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::uses::{ArgumentIds, DeclaredName, ExportedObject, IdArgument, Reference};
+use gantrycd_plan::uses::{
+    ArgumentIds, ExportedObject, IdArgument, ObjectName, Reference, WrittenInstance,
+};
 use rustc_hash::FxHashMap;
 
 use crate::model::RowOrStack;
@@ -20,10 +23,9 @@ use crate::uses::references::{ExportedValueDependency, join_references};
 #[derive(Default)]
 pub struct ConfiguredUses {
     arguments: HashIndex<IdArgument>,
-    names: HashIndex<DeclaredName>,
+    names: HashIndex<WrittenInstance>,
     /// See [`ArgumentIds::applied_uses`].
     pub(crate) applied_uses: HashIndex<IdArgument>,
-    pub(crate) applied_names: HashIndex<DeclaredName>,
     /// The objects that stacks use through another stack's outputs or parameters, sorted by owner.
     pub exported: Vec<ExportedValueDependency>,
     pub(crate) meanings: KnownMeanings,
@@ -47,24 +49,27 @@ impl<T> Default for HashIndex<T> {
 }
 
 impl<T> HashIndex<T> {
-    fn new(
-        stacks: &[(StackId, &ArgumentIds)],
+    fn new<'a, I: Iterator<Item = IdHash>>(
+        stacks: &[(StackId, &'a ArgumentIds)],
         select: fn(&ArgumentIds) -> &Arc<[T]>,
-        hash: fn(&T) -> IdHash,
-    ) -> Self {
+        hashes: fn(&'a T) -> I,
+    ) -> Self
+    where
+        T: 'a,
+    {
         // Allocate the exact size, since a growing vector can take twice the memory.
-        let mut entries = Vec::with_capacity(stacks.iter().map(|(_, ids)| select(ids).len()).sum());
+        let items = stacks.iter().flat_map(|(_, ids)| select(ids).iter());
+        let mut entries = Vec::with_capacity(items.map(|it| hashes(it).count()).sum());
         let mut lists = FxHashMap::default();
         for &(stack, ids) in stacks {
             let list = select(ids);
-            entries.extend(
-                list.iter()
-                    .zip(0..)
-                    .map(|(item, position)| (hash(item), stack, position)),
-            );
+            for (item, position) in list.iter().zip(0..) {
+                entries.extend(hashes(item).map(|hash| (hash, stack, position)));
+            }
             lists.insert(stack, list.clone());
         }
         entries.sort_unstable();
+        entries.dedup();
         Self { lists, entries }
     }
 
@@ -99,10 +104,13 @@ impl ConfiguredUses {
         is_applied: impl Fn(StackId, &Reference) -> bool,
     ) -> Self {
         Self {
-            arguments: HashIndex::new(stacks, |ids| &ids.known, |it| it.mention.id),
-            names: HashIndex::new(stacks, |ids| &ids.declared, |it| it.name.id),
-            applied_uses: HashIndex::new(stacks, |ids| &ids.applied_uses, |it| it.mention.id),
-            applied_names: HashIndex::new(stacks, |ids| &ids.applied_names, |it| it.name.id),
+            arguments: HashIndex::new(stacks, |ids| &ids.known, |it| once(it.mention.id)),
+            names: HashIndex::new(
+                stacks,
+                |ids| &ids.instances,
+                |it| it.provides.iter().map(|name| name.id),
+            ),
+            applied_uses: HashIndex::new(stacks, |ids| &ids.applied_uses, |it| once(it.mention.id)),
             exported: join_references(stacks, former, is_applied),
             meanings: KnownMeanings::default(),
         }
@@ -122,24 +130,47 @@ impl ConfiguredUses {
         self.arguments.with_hash(id)
     }
 
-    pub fn names_with(&self, id: IdHash) -> impl Iterator<Item = (StackId, &DeclaredName)> {
-        self.names.with_hash(id)
+    /// Returns the names that equal `id` and that objects only have after the next apply.
+    pub fn names_with(
+        &self,
+        id: IdHash,
+    ) -> impl Iterator<Item = (StackId, &WrittenInstance, ObjectName)> {
+        self.written_names_with(id)
+            .filter(|(_, it, _)| !it.is_applied)
+    }
+
+    /// Like [`Self::names_with`], but includes the names that are [applied](WrittenInstance::is_applied).
+    pub(crate) fn written_names_with(
+        &self,
+        id: IdHash,
+    ) -> impl Iterator<Item = (StackId, &WrittenInstance, ObjectName)> {
+        let instances = self.names.with_hash(id);
+        instances.flat_map(move |(stack, it)| list_equal(it, id).map(move |name| (stack, it, name)))
     }
 
     pub(crate) fn arguments_of(&self, stack: StackId) -> &[IdArgument] {
         self.arguments.of_stack(stack)
     }
 
-    pub(crate) fn names_of(&self, stack: StackId) -> &[DeclaredName] {
-        self.names.of_stack(stack)
+    pub(crate) fn names_of(
+        &self,
+        stack: StackId,
+    ) -> impl Iterator<Item = (&WrittenInstance, ObjectName)> {
+        let instances = self
+            .names
+            .of_stack(stack)
+            .iter()
+            .filter(|it| !it.is_applied);
+        instances.flat_map(|it| it.provides.iter().map(move |name| (it, *name)))
     }
 
     pub(crate) fn names_in(
         &self,
         stack: StackId,
         id: IdHash,
-    ) -> impl Iterator<Item = &DeclaredName> {
-        self.names.in_stack(stack, id)
+    ) -> impl Iterator<Item = (&WrittenInstance, ObjectName)> {
+        let instances = self.names.in_stack(stack, id).filter(|it| !it.is_applied);
+        instances.flat_map(move |it| list_equal(it, id).map(move |name| (it, name)))
     }
 
     /// Whether a stack mentions or declares a name.
@@ -147,4 +178,12 @@ impl ConfiguredUses {
         self.arguments.in_stack(stack, id).next().is_some()
             || self.names_in(stack, id).next().is_some()
     }
+}
+
+fn list_equal(instance: &WrittenInstance, id: IdHash) -> impl Iterator<Item = ObjectName> {
+    instance
+        .provides
+        .iter()
+        .copied()
+        .filter(move |it| it.id == id)
 }

@@ -19,10 +19,11 @@ use arcstr::ArcStr;
 use gantrycd_identity::{IdHash, MentionKind};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
-use gantrycd_plan::uses::{DeclaredName, LinkedBlock};
-use rustc_hash::{FxHashMap, FxHashSet};
+use gantrycd_plan::uses::LinkedBlock;
+use rustc_hash::FxHashSet;
 
 use crate::index::ClaimIndex;
+use crate::index::keys::KeyKind;
 use crate::index::reach::{can_use_id, may_share_objects};
 use crate::model::{Ambiguity, Confidence, RowOrStack, RowRef, Timing};
 use crate::uses::configured::ConfiguredUses;
@@ -84,9 +85,9 @@ impl From<RowRef> for LinkEnd {
 /// Returns the links to one resource instance's object, sorted by user.
 pub fn links_to_row(claims: &ClaimIndex, owner: RowRef, configured: &ConfiguredUses) -> Vec<Link> {
     let mut links = links_to_record(claims, owner, configured);
-    let declared = configured.names_of(owner.stack).iter();
-    for name in declared.filter(|name| name.row == Some(owner.row)) {
-        links.extend(links_to_name(claims, owner.stack, name, configured));
+    let declared = list_declared(claims, owner.stack, configured);
+    for name in declared.filter(|it| it.row == Some(owner.row)) {
+        links.extend(links_to_name(claims, name, configured));
     }
     merge_links(claims, links)
 }
@@ -104,8 +105,8 @@ pub fn links_to_stack(
     for row in ids.chain(names).collect::<FxHashSet<_>>() {
         links.extend(links_to_record(claims, facts.row(row), configured));
     }
-    for name in configured.names_of(stack) {
-        links.extend(links_to_name(claims, stack, name, configured));
+    for name in list_declared(claims, stack, configured) {
+        links.extend(links_to_name(claims, name, configured));
     }
     merge_links(claims, links)
 }
@@ -117,12 +118,9 @@ pub fn links_to_blocks(
     configured: &ConfiguredUses,
     is_wanted: impl Fn(&LinkedBlock) -> bool,
 ) -> Vec<Link> {
-    let declared = configured
-        .names_of(stack)
-        .iter()
-        .filter(|name| name.row.is_none() && is_wanted(&name.block));
-    let mut links =
-        Vec::from_iter(declared.flat_map(|it| links_to_name(claims, stack, it, configured)));
+    let declared = list_declared(claims, stack, configured)
+        .filter(|it| it.row.is_none() && it.block.is_some_and(|block| is_wanted(block)));
+    let mut links = Vec::from_iter(declared.flat_map(|it| links_to_name(claims, it, configured)));
     for used in configured.exported_from(stack.into()) {
         if is_wanted(&used.block) && may_share_objects(claims, stack, used.user.stack) {
             let owner = LinkEnd::new(used.owner, Some(&used.block));
@@ -142,13 +140,16 @@ fn links_to_record(claims: &ClaimIndex, owner: RowRef, configured: &ConfiguredUs
     )
 }
 
-fn links_to_name(
-    claims: &ClaimIndex,
+fn list_declared<'a>(
+    claims: &'a ClaimIndex,
     stack: StackId,
-    name: &DeclaredName,
-    configured: &ConfiguredUses,
-) -> Vec<Link> {
-    let owner = NameOwner::declared(claims.facts(stack), name);
+    configured: &'a ConfiguredUses,
+) -> impl Iterator<Item = NameOwner<'a>> {
+    let names = configured.names_of(stack);
+    names.map(move |(it, name)| NameOwner::declared(claims.facts(stack), it, name))
+}
+
+fn links_to_name(claims: &ClaimIndex, owner: NameOwner, configured: &ConfiguredUses) -> Vec<Link> {
     let users = users_of_name(claims, owner, configured);
     Vec::from_iter(
         users
@@ -166,8 +167,7 @@ pub fn all_links(claims: &ClaimIndex, configured: &ConfiguredUses) -> Vec<Link> 
     )
 }
 
-/// Returns the links from `stacks` to other stacks, sorted by user. This may scan every owned ID in
-/// the index.
+/// Returns the links from `stacks` to other stacks, sorted by user.
 pub fn links_from(
     claims: &ClaimIndex,
     stacks: &[StackId],
@@ -195,8 +195,8 @@ pub fn links_between(
             .map(|(row, name)| (*row, name.id));
         let recorded = names.chain(facts.ids.owned.ids.iter().copied());
         let recorded = recorded.map(|(row, id)| (LinkEnd::from(facts.row(row)), id));
-        let declared = configured.names_of(facts.id).iter();
-        let declared = declared.map(|it| (to_end(&NameOwner::declared(facts, it)), it.name.id));
+        let declared =
+            list_declared(claims, facts.id, configured).map(|it| (to_end(&it), it.name.id));
         wanted.extend(
             recorded
                 .chain(declared)
@@ -238,7 +238,6 @@ pub fn links_by_ids(
     configured: &ConfiguredUses,
     is_wanted: impl Fn(IdHash) -> bool,
 ) -> Vec<Link> {
-    let mut wanted: FxHashMap<IdHash, Vec<(RowOrStack, User)>> = FxHashMap::default();
     let mut links = Vec::new();
     for &stack in stacks {
         let facts = claims.facts(stack);
@@ -260,19 +259,12 @@ pub fn links_by_ids(
                     owner.block.is_some(),
                 ));
             }
-            if used.mention.is_id() {
-                wanted
-                    .entry(used.mention.id)
-                    .or_default()
-                    .push((used.user, user));
-            }
-        }
-    }
-    for facts in claims.all_facts().take_while(|_| !wanted.is_empty()) {
-        for &(row, id) in &facts.ids.owned.ids {
-            for (party, user) in wanted.get(&id).into_iter().flatten() {
-                if can_use_id(claims, *party, facts, row, id) {
-                    links.extend(to_link(claims, user, facts.row(row).into(), false));
+            let id = used.mention.id;
+            let owners = claims.keys[KeyKind::Id].providers(id.into());
+            for owner in owners.iter().filter(|_| used.mention.is_id()) {
+                let facts = claims.facts(owner.stack);
+                if can_use_id(claims, used.user, facts, owner.row, id) {
+                    links.extend(to_link(claims, &user, facts.row(owner.row).into(), false));
                 }
             }
         }

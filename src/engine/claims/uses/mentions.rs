@@ -18,14 +18,15 @@ use std::sync::Arc;
 
 use gantrycd_identity::{IdHash, MentionKind, ResourceType, find_ids};
 use gantrycd_inputs::project::{RowId, StackId};
-use gantrycd_plan::uses::{LostIds, RowMention, StackIds};
+use gantrycd_plan::uses::{LostIds, RowMention};
 use gantrycd_plan::{Action, LookupName};
 use rustc_hash::FxHashSet;
 
 use crate::index::facts::StackFacts;
+use crate::index::keys::KeyKind;
 use crate::index::losses::{loss_key, loss_keys_of_id, removed_object};
 use crate::index::reach::can_use_id;
-use crate::index::table::{ClaimEntry, SortedEntries};
+use crate::index::table::ClaimEntry;
 use crate::index::{ClaimIndex, FactsChange};
 use crate::managers::overlap_queries::{is_name_reused_in_stack, overlaps_caused_by};
 use crate::model::{AffectedConsumer, ObjectKey, RowRef, SharedKey};
@@ -33,27 +34,12 @@ use crate::reads::aliases::aliases_for;
 use crate::reads::readers::{Succession, empties_object};
 use crate::reads::searches::is_searched;
 
-/// Updates the table of mentioned and lost IDs.
+/// Updates what is derived from the mentioned and lost IDs.
 pub(crate) fn update_mentions(claims: &mut ClaimIndex, changes: &[FactsChange]) {
-    let none = StackIds::default();
-    let changes: Vec<_> = changes
-        .iter()
-        .filter(|change| {
-            let [old, new] =
-                [&change.old, &change.new].map(|facts| facts.as_ref().map_or(&none, |it| &it.ids));
-            old != new
-        })
-        .collect();
-    let old = changes.iter().filter_map(|change| change.old.as_deref());
-    let new = changes.iter().filter_map(|change| change.new.as_deref());
-    claims.id_entries.replace(
-        &SortedEntries::new(old.flat_map(id_entries).collect()),
-        &SortedEntries::new(new.flat_map(id_entries).collect()),
-    );
-    if changes.iter().any(|change| has_other_mentions(change)) {
+    if changes.iter().any(has_other_mentions) {
         claims.pointing_mentions = Arc::default();
     }
-    for change in &changes {
+    for change in changes {
         change.update_set(&mut claims.losing_stacks, |facts| {
             !facts.ids.lost.is_empty()
         });
@@ -90,8 +76,7 @@ pub fn rows_mentioning(
 }
 
 pub(crate) fn mention_entries(claims: &ClaimIndex, id: IdHash) -> &[ClaimEntry] {
-    let entries = claims.id_entries.with_hash(id.into());
-    &entries[entries.partition_point(|entry| !entry.is_reader)..]
+    claims.keys[KeyKind::Mention].users(id.into())
 }
 
 pub(crate) fn mention_at<'a>(
@@ -261,22 +246,6 @@ fn has_other_mentions(change: &FactsChange) -> bool {
         mentions.map(|used| &used.mention)
     });
     !old.eq(new)
-}
-
-/// Lists the table entries for the IDs that a stack loses or mentions. A lost ID sorts before its
-/// mentions.
-///
-/// A mention's entry stores an index into `mentions` instead of a row. The same string can appear
-/// in 100,000 rows, and searching each stack for it would dominate the running time.
-fn id_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
-    let entry = |row, id, is_reader| ClaimEntry::for_id(facts.id, row, id, is_reader);
-    let lost = facts.ids.lost.iter();
-    let lost = lost.flat_map(move |lost| {
-        lost.ids_and_names()
-            .map(move |id| entry(lost.row, id, false))
-    });
-    let mentions = facts.ids.mentions.iter().enumerate();
-    lost.chain(mentions.map(move |(at, used)| entry(RowId::new(at), used.mention.id, true)))
 }
 
 /// Returns the IDs that a resource instance loses. Returns `None` if it loses none, or if an

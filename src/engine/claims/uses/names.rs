@@ -23,12 +23,12 @@ use std::sync::Arc;
 use gantrycd_identity::mention::{Fit, Guess, NameForm, WordHash};
 use gantrycd_identity::{IdHash, Mention};
 use gantrycd_inputs::project::{RowId, StackId};
-use gantrycd_plan::uses::{DeclaredName, IdArgument, LinkedBlock, ObjectName, RowMention};
+use gantrycd_plan::uses::{IdArgument, LinkedBlock, ObjectName, RowMention, WrittenInstance};
 use gantrycd_plan::{Action, Place, PlaceMatch};
 
+use crate::index::ClaimIndex;
 use crate::index::facts::{ObjectUse, StackFacts};
-use crate::index::table::{ClaimEntry, SortedEntries};
-use crate::index::{ClaimIndex, FactsChange};
+use crate::index::keys::KeyKind;
 use crate::model::{Ambiguity, Confidence, RowOrStack, StackDependency};
 use crate::uses::common_names::{find_confidence_among_many, has_common_name};
 use crate::uses::configured::ConfiguredUses;
@@ -112,12 +112,16 @@ pub struct NameOwner<'a> {
 }
 
 impl<'a> NameOwner<'a> {
-    pub fn declared(facts: &'a StackFacts, declared: &'a DeclaredName) -> Self {
+    pub fn declared(
+        facts: &'a StackFacts,
+        instance: &'a WrittenInstance,
+        name: ObjectName,
+    ) -> Self {
         Self {
             facts,
-            row: declared.row,
-            name: declared.name,
-            block: Some(&declared.block),
+            row: instance.row,
+            name,
+            block: Some(&instance.block),
         }
     }
 
@@ -147,23 +151,6 @@ pub(crate) struct Rank {
     fit: Fit,
     has_parent: bool,
     is_in_place: bool,
-}
-
-/// Updates the index of object names found in state, for the stacks whose names have changed.
-pub(crate) fn update_names(claims: &mut ClaimIndex, changes: &[FactsChange]) {
-    let changes: Vec<_> = changes
-        .iter()
-        .filter(|change| {
-            let [old, new] = [&change.old, &change.new].map(|it| Some(&it.as_ref()?.ids.owned));
-            old != new
-        })
-        .collect();
-    let old = changes.iter().filter_map(|change| change.old.as_deref());
-    let new = changes.iter().filter_map(|change| change.new.as_deref());
-    claims.name_entries.replace(
-        &SortedEntries::new(old.flat_map(name_entries).collect()),
-        &SortedEntries::new(new.flat_map(name_entries).collect()),
-    );
 }
 
 /// Resolves a mention to the objects in other stacks that it most likely refers to.
@@ -226,9 +213,10 @@ pub fn list_possible_owners<'a>(
     let Some(used) = NameUse::in_user(user) else {
         return Vec::new();
     };
-    let applied = configured.applied_names.with_hash(used.mention.id);
-    let applied = applied.filter(|(stack, _)| claims.has_stack(*stack));
-    let applied = applied.map(|(stack, name)| NameOwner::declared(claims.facts(stack), name));
+    let applied = configured.written_names_with(used.mention.id);
+    let applied = applied.filter(|(stack, it, _)| it.is_applied && claims.has_stack(*stack));
+    let applied =
+        applied.map(|(stack, it, name)| NameOwner::declared(claims.facts(stack), it, name));
     let indexed = list_objects_named(claims, used.mention.id, configured).chain(applied);
     let all = indexed
         .map(|it| (None, it))
@@ -284,7 +272,7 @@ pub(crate) fn is_ambiguous_generated_id(claims: &ClaimIndex, name: &ObjectName) 
 }
 
 pub(crate) fn has_too_many_owners(claims: &ClaimIndex, id: IdHash) -> bool {
-    claims.name_entries.with_hash(id.into()).len() > MAX_OBJECTS_PER_NAME
+    claims.keys[KeyKind::Name].with_hash(id.into()).len() > MAX_OBJECTS_PER_NAME
 }
 
 /// Returns the confidence that a mention refers to `owner`, or `None` if it doesn't.
@@ -305,14 +293,13 @@ pub(crate) fn find_confidence_for(
     {
         return None;
     }
-    let recorded = claims
-        .name_entries
+    let recorded = claims.keys[KeyKind::Name]
         .of_stack(id.into(), false, user.id)
         .iter()
         .flat_map(|entry| NameOwner::recorded(user, entry.row));
     let declared = configured
         .names_in(user.id, id)
-        .map(|name| NameOwner::declared(user, name));
+        .map(|(it, name)| NameOwner::declared(user, it, name));
     let own = recorded
         .chain(declared)
         .filter(|it| it.name.id == id && !is_ambiguous_generated_id(claims, &it.name));
@@ -374,15 +361,15 @@ pub fn list_objects_named<'a>(
     id: IdHash,
     configured: &'a ConfiguredUses,
 ) -> impl Iterator<Item = NameOwner<'a>> {
-    let recorded = claims
-        .name_entries
+    let recorded = claims.keys[KeyKind::Name]
         .with_hash(id.into())
         .iter()
         .flat_map(|it| NameOwner::recorded(claims.facts(it.stack), it.row));
     let declared = configured
         .names_with(id)
-        .filter(|(stack, _)| claims.has_stack(*stack));
-    let declared = declared.map(|(stack, name)| NameOwner::declared(claims.facts(stack), name));
+        .filter(|(stack, ..)| claims.has_stack(*stack));
+    let declared =
+        declared.map(|(stack, it, name)| NameOwner::declared(claims.facts(stack), it, name));
     recorded
         .filter(move |owner| owner.name.id == id)
         .chain(declared)
@@ -517,8 +504,8 @@ fn knows_parent(
 
 /// Whether a stack mentions a name or owns an object with that name.
 fn has_name(claims: &ClaimIndex, stack: StackId, id: IdHash, configured: &ConfiguredUses) -> bool {
-    claims.id_entries.has(id.into(), true, stack)
-        || claims.name_entries.has(id.into(), false, stack)
+    claims.keys[KeyKind::Mention].has(id.into(), true, stack)
+        || claims.keys[KeyKind::Name].has(id.into(), false, stack)
         || configured.has_name(stack, id)
 }
 
@@ -545,7 +532,7 @@ fn find_confidence(
 ) -> Option<Confidence> {
     let possible = |reason| Some(Confidence::Possible(reason));
     let guesses = match name.form {
-        NameForm::Guessed(name) => [used.guess, Some(name.guess)],
+        NameForm::Guessed { guess, .. } => [used.guess, Some(guess)],
         _ => [used.guess, None],
     };
     let Some(target_types) = used.mention.target_types else {
@@ -662,13 +649,4 @@ fn break_ties(user: StackId, winners: &mut Vec<(NameOwner, Confidence)>) {
         }
         !confidence.is_possible() || nearest.contains(owner.facts.id)
     });
-}
-
-fn name_entries(facts: &StackFacts) -> impl Iterator<Item = ClaimEntry> {
-    facts
-        .ids
-        .owned
-        .names
-        .iter()
-        .map(|(row, name)| ClaimEntry::for_id(facts.id, *row, name.id, false))
 }

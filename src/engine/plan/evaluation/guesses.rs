@@ -18,7 +18,7 @@ use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use gantrycd_identity::mention::{Guess, GuessedName, PlainName, WordHash};
+use gantrycd_identity::mention::{Guess, NameForm, PlainName, WordHash};
 use gantrycd_identity::{IdHash, PlacementPart};
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_language::eval::{Hole, HoleKind, PartialText, Type, Value};
@@ -122,16 +122,16 @@ impl Evaluation<'_> {
 
     /// Describes the holes in a name and the text around them. Returns `None` unless this evaluation
     /// guesses.
-    pub(super) fn describe_guessed_name(&self, text: &str) -> Option<GuessedName> {
+    pub(super) fn describe_guessed_name(&self, text: &str) -> Option<NameForm> {
         let guess = self.guess?;
         let text = PartialText::from(text);
         let holes: BTreeSet<_> = text.holes().map(Hole::as_str).collect();
         let mut literal: String = text.texts().collect();
         literal.retain(|it| it.is_ascii_alphanumeric());
-        Some(GuessedName {
+        Some(NameForm::Guessed {
             guess,
-            inputs: WordHash::new(&String::from_iter(holes)),
-            has_distinctive_text: PlainName::is_distinctive(&literal.to_ascii_lowercase()),
+            holes: WordHash::new(&String::from_iter(holes)),
+            is_distinctive: PlainName::is_distinctive(&literal.to_ascii_lowercase()),
         })
     }
 }

@@ -11,7 +11,7 @@
 //! from the configuration, they reveal dependencies between stacks even when no state is available.
 
 use gantrycd_identity::mention::{
-    KeyMeaning, NameForm, OwnName, PlainName, ReferringType, has_objects, read_parent,
+    KeyMeaning, OwnName, PlainName, ReferringType, has_objects, read_parent,
 };
 use gantrycd_identity::search::{SearchType, TextHash};
 use gantrycd_identity::template::split_path;
@@ -133,9 +133,7 @@ impl Evaluation<'_> {
     /// guesses.
     pub(crate) fn to_own_name(&self, name: PlainName, text: &str, path: &str) -> OwnName {
         let mut own = OwnName::given(name, path.into());
-        if let Some(guessed) = self.describe_guessed_name(text) {
-            own.form = NameForm::Guessed(guessed);
-        }
+        own.form = self.describe_guessed_name(text).unwrap_or(own.form);
         own
     }
 

@@ -19,7 +19,7 @@ pub struct PossibleRead {
     pub state: Arc<StateAddress>,
     /// The output's name, or `None` if any output may be read, as when they are all passed on as
     /// one value.
-    pub(crate) name: Option<ArcStr>,
+    pub name: Option<ArcStr>,
     /// Why the read is uncertain, or `None` if an `OutputSimulation` decides whether an output is
     /// needed.
     pub uncertainty: Option<Uncertainty>,

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use arcstr::ArcStr;
 use compact_str::CompactString;
 use gantrycd_base::cache::Digest;
-use gantrycd_identity::overlap::OverlapKey;
+use gantrycd_identity::overlap::{OverlapKey, RuleId};
 use gantrycd_identity::{Address, Realm};
 use gantrycd_inputs::project::ResourceId;
 use gantrycd_inputs::settings::ScopeSetting;
@@ -57,26 +57,21 @@ pub struct ProviderLogin {
     pub profile: Option<Arc<str>>,
 }
 
-/// A name that must be unique: an object's ID, or the key of a slot (a name or setting that only
-/// one resource can own). It may contain placeholders for unknown parts.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
-pub enum UniqueName {
-    Id {
-        id: ArcStr,
-        realm: Option<Realm>,
-        resource_type: ArcStr,
-    },
-    Slot(OverlapKey),
-}
-
-/// The name of a new resource whose identity is unknown.
-#[derive(Clone, Debug)]
+/// A name that a new resource with an unknown identity takes, and that must be unique: its ID, or a slot
+/// (a name or setting that only one resource can own). It may have holes.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NewName {
     pub block: ResourceId,
     pub address: Address,
-    pub name: UniqueName,
-    /// The arguments that make up the key, if the name is a slot.
-    pub arguments: Box<[&'static str]>,
+    /// The slot's [`OverlapKey`], or a hash of the type, the ID and the realm.
+    pub key: u64,
+    /// The ID, unless the name is a slot.
+    pub id: Option<ArcStr>,
+    pub realm: Option<Realm>,
+    /// The rule that defines the slot.
+    pub rule: Option<RuleId>,
+    /// Whether the resource is in a downloaded module whose call has an ignore comment.
+    pub is_ignored: bool,
     /// A hash of the provider configuration, if the name depends on an unknown part of its
     /// placement, such as the account or region.
     pub configuration: Option<u64>,
@@ -95,7 +90,7 @@ pub struct NewName {
 /// The scope that is part of an `OverlapKey`, the hash that matches up conflicting resources.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct KeyScope {
-    /// The scope's ID, or a placeholder for its label.
+    /// The scope's ID, or the hole for its label.
     pub scope: CompactString,
     /// The key that a slot would have if its scope were unknown.
     pub unscoped_key: Option<OverlapKey>,

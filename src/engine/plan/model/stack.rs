@@ -41,7 +41,6 @@ use super::related_removals::RelatedRemovals;
 use super::resolved_rows::ResolvedRows;
 use super::row::ResolvedRow;
 use super::scopes::{NewName, ShownScope};
-use super::search_index::{IndexedName, list_names};
 use super::servers::RowServers;
 use super::successor::{Successor, Successors};
 
@@ -349,10 +348,6 @@ impl Stack {
             .iter()
             .take_while(move |row| resource_of(row) == Some(resource));
         rows.copied()
-    }
-
-    pub fn search_index(&self) -> &[IndexedName] {
-        self.query_cache.get_or_init::<Box<_>>(|| list_names(self))
     }
 
     pub fn address(&self, row: RowId) -> &Address {

@@ -25,7 +25,7 @@ use gantrycd_language::eval::has_holes;
 use rustc_hash::FxBuildHasher;
 use serde::{Deserialize, Serialize};
 
-use crate::model::{Action, IdentityAfter, Stack, UniqueName, overlap_uses_of_row};
+use crate::model::{Action, IdentityAfter, Stack, overlap_uses_of_row};
 
 /// The hash of a property that an object keeps when it moves. Variants are ordered from strongest
 /// to weakest.
@@ -220,7 +220,7 @@ impl Stack {
             fingerprints.extend(ids.map(|id| (MoveFingerprint::for_import(address, id), address)));
         }
         for new in &self.new_names {
-            if let UniqueName::Id { id, .. } = &new.name {
+            if let Some(id) = &new.id {
                 fingerprints.push((MoveFingerprint::for_name(&new.address, id), &new.address));
             }
         }

@@ -157,7 +157,7 @@ pub(super) fn compare_arguments(
 /// Whether two objects share a name that is more distinctive than `main` or `default`. Returns
 /// `None` if any of their names differ.
 pub(super) fn compare_names(old: &[OwnName], new: &[OwnName]) -> Option<bool> {
-    let is_proven = |name: &&OwnName| !matches!(name.form, NameForm::Guessed(_));
+    let is_proven = |name: &&OwnName| !matches!(name.form, NameForm::Guessed { .. });
     let mut is_named = false;
     for new in new.iter().filter(is_proven) {
         match old.iter().filter(is_proven).find(|it| it.path == new.path) {

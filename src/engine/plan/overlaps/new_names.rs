@@ -22,21 +22,21 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use gantrycd_identity::overlap::{
-    KeyInput, KeyValues, OverlapEffect, OverlapRole, OverlapRule, OverlapType,
+    KeyInput, KeyValues, OverlapEffect, OverlapKey, OverlapRole, OverlapType, RuleId,
 };
 use gantrycd_identity::{Address, IdentityRegistry, Mode, PlacementPart, ResourceType, StateRow};
-use gantrycd_inputs::project::ResourceId;
+use gantrycd_inputs::project::{ModuleTree, ResourceId, is_editable};
 use gantrycd_language::eval::{Hole, HoleKind, Type, Value};
 use rustc_hash::FxHashMap;
 
 use crate::evaluation::{BlockInstance, BlockInstances, InstanceId, PlacedProvider, PlannedObject};
-use crate::model::{Action, Endpoint, NewName, UniqueName};
+use crate::model::{Action, Endpoint, NewName};
 
 use super::{OverlapFinder, OverlapRow, StackConfiguration, values};
 
 /// The existing resources of one type, keyed by name and, if the name depends on an unknown account
 /// or region, by a hash of the provider configuration.
-pub(super) type NameOwners = FxHashMap<(UniqueName, Option<u64>), (Address, ResourceId)>;
+pub(super) type NameOwners = FxHashMap<(u64, Option<u64>), (Address, ResourceId)>;
 
 impl OverlapFinder<'_> {
     /// Appends the unique names that a new resource would take. If an existing resource in the same
@@ -49,7 +49,7 @@ impl OverlapFinder<'_> {
                     let owners = self.find_name_owners(resource_type);
                     self.name_owners.insert(resource_type.clone(), owners);
                 }
-                let key = (new.name.clone(), new.configuration);
+                let key = (new.key, new.configuration);
                 new.owner = self.name_owners[resource_type].get(&key).cloned();
             }
             names.push(new);
@@ -78,7 +78,7 @@ impl OverlapFinder<'_> {
             }
             for name in self.read_names(&row) {
                 if configuration.applies_arguments(&name) {
-                    let key = (name.name, name.configuration);
+                    let key = (name.key, name.configuration);
                     owners.entry(key).or_insert((name.address, name.block));
                 }
             }
@@ -102,7 +102,7 @@ impl OverlapFinder<'_> {
         let mut found: Vec<_> = reader.id_name(self.registry).into_iter().collect();
         let rules = OverlapType::find(resource_type).into_iter();
         for id in rules.flat_map(|known| &known.rules) {
-            reader.add_slot_names(id.rule(), &mut found);
+            reader.add_slot_names(*id, &mut found);
         }
         if found.is_empty() {
             return found;
@@ -115,10 +115,9 @@ impl OverlapFinder<'_> {
         };
         for new in &mut found {
             new.is_exclusive &= are_tags_known;
-            match (&mut new.name, &tags.realm) {
-                (UniqueName::Id { realm, .. }, _) => realm.clone_from(&tags.realm),
-                (UniqueName::Slot(key), Some(realm)) => *key = key.in_realm(realm),
-                (UniqueName::Slot(_), None) => {}
+            new.realm.clone_from(&tags.realm);
+            if let Some(realm) = &tags.realm {
+                new.key = OverlapKey::from(new.key).in_realm(realm).into();
             }
         }
         found
@@ -134,7 +133,8 @@ impl StackConfiguration<'_> {
             return false;
         };
         let in_id = ResourceType::find(&name.address.resource_type).used_arguments();
-        let mut arguments = name.arguments.iter().copied().chain(in_id);
+        let in_slot = name.rule.iter().flat_map(|it| it.rule().naming_arguments());
+        let mut arguments = in_slot.chain(in_id);
         let instances = evaluation.block_instances(resource.module_instance, resource.block);
         let BlockInstances::Known(instances) = instances else {
             return false;
@@ -191,15 +191,16 @@ impl<'a, 'c> NameReader<'a, 'c> {
         let attributes = behavior.predict_id(resource_type, &argument, &|it| self.placement(it))?;
         let source = self.provider.source.as_str().into();
         let row = StateRow::new(self.address.clone(), source, attributes);
-        let name = UniqueName::Id {
-            id: registry.claim(&row, false).ok()?.id,
-            realm: None,
-            resource_type: resource_type.clone(),
-        };
-        Some(self.new_name(name, true))
+        let id = registry.claim(&row, false).ok()?.id;
+        let name = self.new_name(hash((resource_type, &id)), true);
+        Some(NewName {
+            id: Some(id),
+            ..name
+        })
     }
 
-    fn add_slot_names(&self, rule: &OverlapRule, names: &mut Vec<NewName>) {
+    fn add_slot_names(&self, id: RuleId, names: &mut Vec<NewName>) {
+        let rule = id.rule();
         let fails = rule.effect == OverlapEffect::Fails;
         let may_collide = fails || rule.effect != OverlapEffect::Shares && rule.has_scope();
         if rule.role != OverlapRole::Slot || !may_collide || rule.has_entries() {
@@ -209,17 +210,17 @@ impl<'a, 'c> NameReader<'a, 'c> {
         let source = |input| self.read_input(input);
         for key in rule.keys(&source) {
             let adopts = ResourceType::find(&rule.resource_type).adopts(&source);
-            let name = self.new_name(UniqueName::Slot(key), fails && adopts == Some(false));
+            let name = self.new_name(key.into(), fails && adopts == Some(false));
             if name.is_exclusive || name.missing_scope.is_some() {
                 names.push(NewName {
-                    arguments: rule.naming_arguments().collect(),
+                    rule: Some(id),
                     ..name
                 });
             }
         }
     }
 
-    fn new_name(&self, name: UniqueName, is_exclusive: bool) -> NewName {
+    fn new_name(&self, key: u64, is_exclusive: bool) -> NewName {
         let unknown = self.unknown.get();
         let missing_scope = if unknown.scope {
             self.provider.missing_scope()
@@ -229,8 +230,11 @@ impl<'a, 'c> NameReader<'a, 'c> {
         NewName {
             block: self.block,
             address: self.address.clone(),
-            name,
-            arguments: Box::default(),
+            key,
+            id: None,
+            realm: None,
+            rule: None,
+            is_ignored: is_ignored_at_call(self.configuration.evaluations.tree, self.block),
             configuration: (unknown.scope || unknown.unset_location || unknown.other_placement)
                 .then(|| self.hash_configuration()),
             missing_scope: missing_scope.cloned(),
@@ -323,6 +327,12 @@ impl<'a, 'c> NameReader<'a, 'c> {
         change(&mut unknown);
         self.unknown.set(unknown);
     }
+}
+
+fn is_ignored_at_call(tree: &ModuleTree, block: ResourceId) -> bool {
+    let nodes = tree.with_callers(block.module_node);
+    let mut calls = nodes.filter_map(|node| Some((node, &node.caller.as_ref()?.1)));
+    calls.any(|(node, call)| call.base().is_opted_out() && !is_editable(&node.module.directory))
 }
 
 fn hash(value: impl Hash) -> u64 {

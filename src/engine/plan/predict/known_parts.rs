@@ -13,6 +13,7 @@ use gantrycd_identity::{
     Address, IdentityRegistry, Mode, NoIdentity, PlacementPart, ProviderRules, ResourceType,
     RowAttributes,
 };
+use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::ResourceId;
 use gantrycd_language::eval::{Hole, HoleKind, PartialText, Value, has_holes};
 
@@ -29,25 +30,15 @@ const MAX_INSTANCES: usize = 16;
 
 /// What is known about a resource whose identity can't be predicted.
 pub struct KnownParts {
-    pub id: KnownId,
-    /// The distinct keys of the block's instances, unless `id` has their IDs.
+    /// The distinct IDs of the block's instances. Empty unless we know the form of the type's ID.
+    pub ids: Vec<PartialText>,
+    /// Whether resources of this type have an ID of their own, or `None` if only the state can show that.
+    pub has_id: Option<bool>,
+    /// The distinct keys of the block's instances, unless there are `ids`.
     pub keys: Vec<ShownKey>,
     /// Whether the ID depends on a variable default, which the user can override.
     pub uses_default: bool,
     pub missing: MissingPart,
-}
-
-/// What a block's type and text say about its ID.
-#[derive(PartialEq)]
-pub enum KnownId {
-    /// The distinct IDs of the block's instances. Never empty.
-    Forms(Vec<PartialText>),
-    /// The resource has an ID, but we don't know its form.
-    WithoutForm,
-    /// Only the state can show whether the resource has an ID.
-    Possible,
-    /// Resources of this type have no ID of their own.
-    Absent,
 }
 
 /// The reason why a resource's identity can't be predicted.
@@ -91,21 +82,27 @@ pub fn find_known_parts(
         let missing_in_id = find_missing_in_id(evaluation, stack, id, only);
         let config = planner.reader.instance_config(id, &instances[0], None);
         let id_tag = &config.own_tags.identity;
-        let (id_form, uses_default) = if id_tag.key.is_none() || id_tag.is_absent() {
-            let found = find_id(evaluation, stack, id, only);
-            let uses_default = found != find_id(evaluations.without_defaults, stack, id, only);
-            (found, uses_default)
-        } else {
-            // The tag replaces the provider's ID.
-            (KnownId::WithoutForm, false)
+        // The tag replaces the provider's ID.
+        let has_id_tag = id_tag.key.is_some() && !id_tag.is_absent();
+        let has_id = has_own_id(stack.resource(id));
+        let find = |evaluation| match has_id {
+            Some(false) => Vec::new(),
+            _ if has_id_tag => Vec::new(),
+            _ => find_ids(evaluation, stack, id, only),
         };
+        let ids = find(evaluation);
         KnownParts {
-            keys: match id_form {
-                KnownId::Forms(_) => Vec::new(),
-                _ => find_keys(evaluation, stack, id, only, None),
+            keys: match ids[..] {
+                [] => find_keys(evaluation, stack, id, only, None),
+                _ => Vec::new(),
             },
-            id: id_form,
-            uses_default,
+            has_id: if has_id_tag || !ids.is_empty() {
+                Some(true)
+            } else {
+                has_id
+            },
+            uses_default: ids != find(evaluations.without_defaults),
+            ids,
             missing: planner.find_missing_part(id, &instances[0], missing_in_id),
         }
     })
@@ -200,19 +197,24 @@ fn list_instances<'a>(
     instances
 }
 
-fn find_id<'a>(
+fn has_own_id(block: &MergedBlock) -> Option<bool> {
+    match block.base().resource() {
+        Some((_, name, _)) if !lacks_id(name) => {
+            has_id_attribute(name).or(ResourceType::find(name).has_id_form().then_some(true))
+        }
+        _ => Some(false),
+    }
+}
+
+fn find_ids<'a>(
     evaluation: &Evaluation<'a>,
     stack: &'a StackContext,
     id: ResourceId,
     only: Option<&Address>,
-) -> KnownId {
+) -> Vec<PartialText> {
     let Some((mode, resource_type, _)) = stack.resource(id).base().resource() else {
-        return KnownId::Absent;
+        return Vec::new();
     };
-    let has_id = has_id_attribute(resource_type);
-    if lacks_id(resource_type) || has_id == Some(false) {
-        return KnownId::Absent;
-    }
     let evaluation = &evaluation.for_inspection();
     let mut forms = Vec::new();
     for instance in &list_instances(evaluation, stack, id, only) {
@@ -221,11 +223,7 @@ fn find_id<'a>(
         let form = show_id((mode, resource_type), &arguments, &placement);
         forms.extend(form.filter(|it| !forms.contains(it)));
     }
-    match has_id {
-        _ if !forms.is_empty() => KnownId::Forms(forms),
-        None if !ResourceType::find(resource_type).has_id_form() => KnownId::Possible,
-        _ => KnownId::WithoutForm,
-    }
+    forms
 }
 
 fn find_keys<'a>(

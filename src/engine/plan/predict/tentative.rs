@@ -14,9 +14,7 @@ use gantrycd_inputs::project::ResourceId;
 use rustc_hash::FxHashSet;
 
 use crate::evaluation::{Evaluation, Evaluations, Instance, PlannedObject, StackConfigReader};
-use crate::model::{
-    Action, Change, IdentityAfter, PlanReason, ResolvedRow, StackPlan, TagMention, UniqueName,
-};
+use crate::model::{Action, Change, IdentityAfter, PlanReason, ResolvedRow, StackPlan, TagMention};
 use crate::overlaps::{OverlapFinder, OverlapRow, StackConfiguration};
 
 use super::Planner;
@@ -57,8 +55,7 @@ impl Planner<'_> {
             let row = OverlapRow::new(self.stack, plan.rows.next_idx(), row);
             finder.add_new_names(&row, &mut plan.tentative_names);
         }
-        plan.tentative_names
-            .retain(|new| matches!(new.name, UniqueName::Id { .. }));
+        plan.tentative_names.retain(|new| new.id.is_some());
     }
 
     fn list_unidentified_instances(&self, plan: &StackPlan) -> Vec<(ResourceId, Address)> {

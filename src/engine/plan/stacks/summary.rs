@@ -13,7 +13,6 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 use gantrycd_identity::{Address, Mode};
-use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::RowId;
 use serde::{Deserialize, Serialize};
 
@@ -129,23 +128,13 @@ impl LazyStack {
         self.evaluate_once::<Vec<_>>(guess_output_reads)
     }
 
-    /// Whether the configuration declares a resource or data source of this type. Doesn't evaluate
-    /// anything.
-    pub fn declares_type(&self, wanted: &str) -> bool {
-        self.list_blocks()
-            .any(|it| it.base().block().label() == Some(wanted))
-    }
-
-    /// Like [`Self::declares_type`], but ignores data sources.
+    /// Whether the configuration declares a resource of this type. Doesn't evaluate anything.
     pub fn manages_type(&self, wanted: &str) -> bool {
-        self.list_blocks().any(
+        let modules = self.tree.iter().flat_map(|tree| tree.distinct_modules());
+        let mut blocks = modules.flat_map(|module| module.resources());
+        blocks.any(
             |it| matches!(it.base().resource(), Some((Mode::Managed, name, _)) if name == wanted),
         )
-    }
-
-    fn list_blocks(&self) -> impl Iterator<Item = &MergedBlock> {
-        let modules = self.tree.iter().flat_map(|tree| tree.distinct_modules());
-        modules.flat_map(|module| module.resources())
     }
 
     /// Runs a query that needs the configuration but no plan, and memoizes the result.

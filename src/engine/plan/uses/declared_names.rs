@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use arcstr::ArcStr;
 use gantrycd_identity::mention::{
-    Guess, GuessedName, NameForm, OwnName, PlainName, ReferringType, TypeWords, WordHash,
+    Guess, NameForm, OwnName, PlainName, ReferringType, TypeWords, WordHash,
 };
 use gantrycd_identity::search::TextHash;
 use gantrycd_identity::{Address, IdHash, Mode, PlacementPart, ResourceType};
@@ -34,13 +34,16 @@ use super::using_blocks::{UsingBlock, UsingInstance};
 /// If a module couldn't be loaded, this is the only input that is taken as the name of its objects.
 pub(super) const CALL_NAME: &str = "name";
 
-/// A name or ID that an object will only have after the next apply. Without state, that applies to
-/// all of them.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct DeclaredName {
-    pub name: ObjectName,
-    pub row: Option<RowId>,
+/// A resource instance or a module call, with the names and IDs that its code gives its objects.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct WrittenInstance {
     pub block: Arc<LinkedBlock>,
+    pub row: Option<RowId>,
+    /// Whether the state has these names too, in full. `"jobs-${var.env}"` may be there as `jobs-prod`,
+    /// but a stack without state can only be matched with the former.
+    pub is_applied: bool,
+    /// Never empty.
+    pub provides: Box<[ObjectName]>,
 }
 
 /// The block instance at either end of a link, which is a reference from one stack to another
@@ -198,20 +201,20 @@ pub(crate) fn predict_ids(
         };
         let rules = ReferringType::new(Mode::Managed, &address.resource_type);
         let own = configured.iter().filter(|it| rules.is_own_name(&it.path));
-        let template = own.clone().find_map(|it| match it.form {
-            NameForm::Guessed(name) => Some(name),
+        let holes = own.clone().find_map(|it| match it.form {
+            NameForm::Guessed { holes, .. } => Some(holes),
             _ => None,
         });
-        let guessed = GuessedName {
+        let guessed = NameForm::Guessed {
             guess: Guess::EqualInputs,
-            inputs: template.map_or(WordHash::new(""), |it| it.inputs),
-            has_distinctive_text: own
+            holes: holes.unwrap_or_else(|| WordHash::new("")),
+            is_distinctive: own
                 .clone()
                 .any(|it| it.form == NameForm::Common || it.form.is_distinctive()),
         };
         for id in [predict(&object, &placement), predict(&object, &any_account)].concat() {
             if names.iter().all(|name| name.id != id) {
-                names.push(to_name(id, NameForm::Guessed(guessed)));
+                names.push(to_name(id, guessed));
             }
         }
     }
@@ -219,7 +222,7 @@ pub(crate) fn predict_ids(
 }
 
 /// Lists the names that a saved plan assigns to new, replaced or renamed objects.
-pub(super) fn list_planned_names(stack: &Stack) -> Vec<DeclaredName> {
+pub(super) fn list_planned_names(stack: &Stack) -> Vec<WrittenInstance> {
     let Some(plan) = stack.saved_plan() else {
         return Vec::new();
     };
@@ -242,10 +245,11 @@ pub(super) fn list_planned_names(stack: &Stack) -> Vec<DeclaredName> {
         }
         // A plan keeps showing the old generated name until the apply.
         names.retain(|name| name.form != NameForm::Generated);
-        declared.extend(names.into_iter().map(|name| DeclaredName {
-            name,
+        declared.extend((!names.is_empty()).then(|| WrittenInstance {
+            block,
             row,
-            block: block.clone(),
+            is_applied: false,
+            provides: names.into(),
         }));
     }
     declared

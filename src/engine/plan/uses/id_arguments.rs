@@ -33,12 +33,13 @@ use gantrycd_language::eval::{Location, Value};
 use rustc_hash::FxHashSet;
 use serde::{Deserialize, Serialize};
 
+use super::object_names::ObjectName;
 use crate::evaluation::{Evaluated, Evaluation, Evaluations, Guesses};
 use crate::model::{ExceededLimits, NewRead, Place, PlaceScope, Stack, Uncertainty};
 use crate::predict::with_evaluations;
 
 use super::backend_uses::find_backend_uses;
-use super::declared_names::{DeclaredName, LinkedBlock, NameSearch, list_planned_names};
+use super::declared_names::{LinkedBlock, NameSearch, WrittenInstance, list_planned_names};
 use super::exported_objects::{ExportedObject, find_exported_objects};
 use super::found_ids::{find_source_ids, to_mentions};
 use super::guessed_uses::{find_guessed_mentions, find_wanted_tag};
@@ -55,12 +56,11 @@ pub struct ArgumentIds {
     /// The known IDs and names that the stack's arguments mention.
     pub known: Arc<[IdArgument]>,
     pub unknown: Vec<UnknownId>,
-    /// The IDs and names that the stack declares for its own objects.
-    pub declared: Arc<[DeclaredName]>,
-    /// What the configuration alone says about the uses and names that are in the state, such as
+    /// The instances whose code gives their objects an ID or a name.
+    pub instances: Arc<[WrittenInstance]>,
+    /// What the configuration alone says about the uses that are in the state, such as
     /// `"jobs-${var.env}"` for `jobs-prod`. A stack without state can only be matched with these.
     pub applied_uses: Arc<[IdArgument]>,
-    pub applied_names: Arc<[DeclaredName]>,
     /// The objects that the stack exports through outputs and parameters.
     pub exported: Vec<ExportedObject>,
     /// The stack's arguments that read an output or a parameter.
@@ -70,14 +70,19 @@ pub struct ArgumentIds {
 
 impl ArgumentIds {
     /// Returns the names that the configuration gives its objects, with or without state.
-    pub fn written_names(&self) -> impl Iterator<Item = &DeclaredName> {
-        self.declared.iter().chain(&*self.applied_names)
+    pub fn written_names(&self) -> impl Iterator<Item = (&WrittenInstance, &ObjectName)> {
+        (self.instances.iter()).flat_map(|it| it.provides.iter().map(move |name| (it, name)))
+    }
+
+    /// Returns the names that objects only have after the next apply. Without state, that is all of them.
+    pub fn declared_names(&self) -> impl Iterator<Item = (&WrittenInstance, &ObjectName)> {
+        self.written_names().filter(|(it, _)| !it.is_applied)
     }
 
     /// Returns the hashes of all IDs and names that the stack mentions or declares.
     pub fn hashes(&self) -> impl Iterator<Item = IdHash> {
         let mentioned = self.known.iter().map(|it| it.mention.id);
-        mentioned.chain(self.declared.iter().map(|it| it.name.id))
+        mentioned.chain(self.declared_names().map(|(_, name)| name.id))
     }
 }
 
@@ -141,8 +146,7 @@ pub(crate) fn find_argument_ids(stack: &Stack) -> ArgumentIds {
             own_ids: stack.records().flat_map(|it| it.row.own_ids()).collect(),
             known: find_backend_uses(evaluations, stack),
             unknown: reports_unknown_ids(stack).then(Vec::new),
-            declared: list_planned_names(stack),
-            applied_names: Vec::new(),
+            instances: list_planned_names(stack),
             has_unknown_inputs: stack
                 .module()
                 .is_some_and(|it| stack.input_variables.has_unknown_values(it)),
@@ -157,16 +161,15 @@ pub(crate) fn find_argument_ids(stack: &Stack) -> ArgumentIds {
         ArgumentIds {
             known: known.into(),
             unknown: search.unknown.unwrap_or_default(),
-            declared: search.declared.into(),
+            instances: search.instances.into(),
             applied_uses: applied.into(),
-            applied_names: search.applied_names.into(),
             exported: find_exported_objects(evaluations, stack),
             references: find_references(evaluations, stack, &blocks),
             limits: evaluations.with_defaults.take_exceeded_limits(),
         }
     });
     found.unwrap_or_else(|| ArgumentIds {
-        declared: list_planned_names(stack).into(),
+        instances: list_planned_names(stack).into(),
         ..ArgumentIds::default()
     })
 }
@@ -180,8 +183,7 @@ struct IdSearch<'a, 's> {
     known: Vec<IdArgument>,
     /// The arguments that may contain unknown IDs. `None` if this stack wouldn't report them.
     unknown: Option<Vec<UnknownId>>,
-    declared: Vec<DeclaredName>,
-    applied_names: Vec<DeclaredName>,
+    instances: Vec<WrittenInstance>,
     has_unknown_inputs: bool,
 }
 
@@ -309,16 +311,13 @@ impl IdSearch<'_, '_> {
         } else {
             return;
         };
-        let list = if is_applied {
-            &mut self.applied_names
-        } else {
-            &mut self.declared
-        };
-        list.extend(names.into_iter().map(|name| DeclaredName {
-            name,
-            row: instance.row,
-            block: searched.end(self.evaluations).0.clone(),
-        }));
+        self.instances
+            .extend((!names.is_empty()).then(|| WrittenInstance {
+                block: searched.end(self.evaluations).0.clone(),
+                row: instance.row,
+                is_applied,
+                provides: names.into(),
+            }));
     }
 
     /// Records the tag that a data source looks up and, if it is new and the object it names can't

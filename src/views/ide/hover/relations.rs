@@ -88,15 +88,18 @@ impl HoverPrinter<'_> {
         let mut stacks = BTreeSet::new();
         for row in rows.iter().filter(|it| snapshot.claims.has_stack(it.stack)) {
             // A globally unique name conflicts in any scope, which another line says.
-            let known = ResourceType::find(&snapshot.address(*row).resource_type);
+            let resource_type = &*snapshot.address(*row).resource_type;
+            let known = ResourceType::find(resource_type);
             let identity = snapshot.row(*row).planned_claim();
             let Some(identity) = identity.filter(|_| !known.has_globally_unique_name()) else {
                 continue;
             };
             let own = snapshot.stacks.lazy(row.stack);
-            let others = list_possible_managers(&snapshot.claims, row.stack, identity).filter(
-                |(other, key)| has_same_login(snapshot.stacks.lazy(*other), key, own, None),
-            );
+            let others =
+                list_possible_managers(&snapshot.claims, row.stack, (resource_type, identity))
+                    .filter(|(other, key)| {
+                        has_same_login(snapshot.stacks.lazy(*other), key, own, None)
+                    });
             stacks.extend(others.map(|(other, _)| other));
         }
         let scope = ProviderRules::for_type(&snapshot.address(*rows.first()?).resource_type)

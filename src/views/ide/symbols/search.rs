@@ -1,12 +1,12 @@
 //! The text search behind workspace symbols, for queries that aren't a complete ID.
 //!
-//! Each stack provides a search index containing its own name and the addresses, IDs and realms of
-//! its [rows](gantrycd_identity::StateRow). We scan these in parallel, rank each match and keep the
+//! A query can match a stack's name, or the addresses, IDs and realms of its
+//! [rows](gantrycd_identity::StateRow). We scan these in parallel, rank each match and keep the
 //! best. A query such as `live/web/aws_s3` matches addresses within one stack.
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_inputs::project::RowId;
-use gantrycd_plan::{IndexedName, IndexedNameKind, Stack};
+use gantrycd_plan::{LazyStack, Stack};
 use rayon::prelude::*;
 
 use super::MAX_SYMBOLS;
@@ -52,7 +52,9 @@ pub fn search(
     let stacks = snapshot.stacks.par_plan_all().enumerate();
     let mut hits: Vec<_> = stacks
         .take_any_while(|_| !is_cancelled())
-        .flat_map_iter(|(position, stack)| search_stack(stack, position as u32, query))
+        .flat_map_iter(|(position, stack)| {
+            search_stack(snapshot.stacks.lazy(stack.id), position as u32, query)
+        })
         .collect();
     if hits.len() > MAX_SYMBOLS {
         hits.select_nth_unstable(MAX_SYMBOLS);
@@ -62,7 +64,34 @@ pub fn search(
     hits
 }
 
-fn search_stack(stack: &Stack, position: u32, query: &str) -> Vec<SearchHit> {
+/// A stack's searchable strings in lowercase, each with its row. Rows are stored in a packed form, so
+/// keeping these saves each search from unpacking them.
+#[derive(Default)]
+struct Terms {
+    addresses: Vec<(RowId, Box<str>)>,
+    /// The IDs of the current and the predicted identities.
+    ids: Vec<(RowId, Box<str>)>,
+    realms: Vec<(RowId, Box<str>)>,
+}
+
+impl Terms {
+    fn new(stack: &Stack) -> Self {
+        let mut terms = Self::default();
+        for (id, row) in stack.temporary().rows.unpack_all().iter_enumerated() {
+            let term = |text: &str| (id, text.to_ascii_lowercase().into());
+            terms.addresses.push(term(&row.address.to_string()));
+            let recorded = row.recorded_claim();
+            let planned = row.predicted_claim().filter(|it| Some(*it) != recorded);
+            for identity in recorded.into_iter().chain(planned) {
+                terms.ids.push(term(&identity.id));
+                (terms.realms).extend(identity.realm.as_ref().map(|it| term(it.as_str())));
+            }
+        }
+        terms
+    }
+}
+
+fn search_stack(stack: &LazyStack, position: u32, query: &str) -> Vec<SearchHit> {
     let hit = |rank, row| SearchHit {
         rank,
         stack: position,
@@ -71,23 +100,42 @@ fn search_stack(stack: &Stack, position: u32, query: &str) -> Vec<SearchHit> {
     if query.is_empty() {
         return vec![hit((SymbolMatch::Start, 0), None)];
     }
-    let in_stack = strip_stack(query, &stack.name.to_ascii_lowercase());
-    let rank = |name: &IndexedName| {
-        let kind = in_stack.and_then(|it| match_address(name, it));
-        let kind = kind.or_else(|| match_name(name, query))?;
-        Some((kind, name.text.len() as u32))
-    };
-    let rows = stack.search_index().chunk_by(|a, b| a.row == b.row);
-    rows.filter_map(|names| Some(hit(names.iter().filter_map(rank).min()?, names[0].row)))
-        .collect()
+    let name = stack.name.to_ascii_lowercase();
+    let in_stack = strip_stack(query, &name);
+    let terms = stack.query_cache.get_or_init(|| Terms::new(stack.force()));
+    let addresses = terms.addresses.iter().map(|(row, text)| {
+        let kind = in_stack.and_then(|it| match_address(text, it));
+        (
+            Some(*row),
+            &**text,
+            kind.or_else(|| match_name(text, query, SymbolMatch::Address)),
+        )
+    });
+    let lists = [
+        (&terms.ids, SymbolMatch::Id),
+        (&terms.realms, SymbolMatch::Start),
+    ];
+    let others = lists.into_iter().flat_map(|(list, exact)| {
+        list.iter()
+            .map(move |(row, text)| (Some(*row), &**text, match_name(text, query, exact)))
+    });
+    let own = (None, &*name, match_name(&name, query, SymbolMatch::Address));
+    let matches = addresses.chain(others).chain([own]);
+    let mut hits = Vec::from_iter(
+        matches.filter_map(|(row, text, kind)| Some(hit((kind?, text.len() as u32), row))),
+    );
+    hits.sort_unstable_by_key(|it| (it.row, it.rank));
+    hits.dedup_by_key(|it| it.row);
+    hits
 }
 
-fn match_name(IndexedName { text, kind, .. }: &IndexedName, query: &str) -> Option<SymbolMatch> {
+/// Rates how well `query` matches `text`. The result is `exact` if they are equal.
+fn match_name(text: &str, query: &str, exact: SymbolMatch) -> Option<SymbolMatch> {
     if let Some(rest) = text.strip_prefix(query) {
-        return Some(match (rest, kind) {
-            ("", IndexedNameKind::Id) => SymbolMatch::Id,
-            ("", IndexedNameKind::Stack | IndexedNameKind::Address) => SymbolMatch::Address,
-            _ => SymbolMatch::Start,
+        return Some(if rest.is_empty() {
+            exact
+        } else {
+            SymbolMatch::Start
         });
     }
     if query.len() < MIN_SUBSTRING_LENGTH || !text.contains(query) {
@@ -111,11 +159,10 @@ fn strip_stack<'a>(query: &'a str, stack: &str) -> Option<(&'a str, bool)> {
     })
 }
 
-fn match_address(name: &IndexedName, (start, is_whole): (&str, bool)) -> Option<SymbolMatch> {
-    match (name.kind, name.text.strip_prefix(start)?, is_whole) {
-        (IndexedNameKind::Address, "", true) => Some(SymbolMatch::Address),
-        (IndexedNameKind::Address, _, true) => Some(SymbolMatch::Start),
-        (IndexedNameKind::Address, _, false) => Some(SymbolMatch::Word),
-        _ => None,
-    }
+fn match_address(address: &str, (start, is_whole): (&str, bool)) -> Option<SymbolMatch> {
+    Some(match (address.strip_prefix(start)?, is_whole) {
+        ("", true) => SymbolMatch::Address,
+        (_, true) => SymbolMatch::Start,
+        (_, false) => SymbolMatch::Word,
+    })
 }

@@ -196,7 +196,7 @@ fn list_lost_hashes(snapshot: &Snapshot, claims: &ClaimIndex, owner: RowRef) -> 
     let names = || claims.facts(owner.stack).ids.names_of_row(owner.row);
     let has_successor = |name: ObjectName| {
         let mut new = configured_uses(snapshot).names_with(name.id);
-        new.any(|(stack, new)| stack == owner.stack && name.is_interchangeable_with(&new.name))
+        new.any(|(stack, _, new)| stack == owner.stack && name.is_interchangeable_with(&new))
     };
     for name in names() {
         // A DNS record's block often contains only the first part of its hostname, so any of its

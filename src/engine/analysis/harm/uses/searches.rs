@@ -20,9 +20,8 @@ use arcstr::ArcStr;
 use gantrycd_claims::HarmUncertainty::Successor;
 use gantrycd_claims::{
     AffectedConsumer, Conflict, ConflictSubject, RowRef, Timing, WaitReason, is_searched,
-    searches_of,
+    searches_of, stacks_providing,
 };
-use gantrycd_identity::Mode;
 use gantrycd_identity::search::{FILTER_BLOCK, SearchType};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::uses::{
@@ -182,9 +181,9 @@ fn finds_other_object(snapshot: &Snapshot, question: &SearchQuestion) -> bool {
     let is_exact = criteria().len() > 0
         && criteria().all(|criterion| criterion.values.is_some())
         && scope.iter().all(Option::is_some);
-    let mut others = snapshot.stacks.iter_lazy().filter(|stack| {
-        !snapshot.is_same_state(stack.id, first.stack)
-            && may_have_objects(stack, question.object_type, &scope)
+    let others = stacks_providing(&snapshot.claims, question.object_type).into_iter();
+    let mut others = others.map(|id| snapshot.stacks.lazy(id)).filter(|stack| {
+        !snapshot.is_same_state(stack.id, first.stack) && may_be_in_scope(stack, &scope)
     });
     let has_match = |&stack: &StackId| {
         let is_found = |object: &SearchableObject| {
@@ -254,34 +253,10 @@ pub(super) fn differs_in_scope(one: &ObjectScope, other: &ObjectScope) -> bool {
         .any(|(one, other)| one.is_some() && other.is_some() && one != other)
 }
 
-/// Whether a stack may have objects of `object_type` in `scope`. This doesn't plan the stack.
-fn may_have_objects(stack: &LazyStack, object_type: &str, scope: &ObjectScope) -> bool {
+/// Whether a stack may have objects in `scope`. This doesn't plan the stack.
+fn may_be_in_scope(stack: &LazyStack, scope: &ObjectScope) -> bool {
     let records = stack.temporary_records();
-    let rows = || records.unpack_all().iter().map(|record| &record.row);
-    let has_type = has_blocks_of_type(stack, object_type)
-        || rows().any(|row| {
-            row.address.mode == Mode::Managed
-                && is_found_as(&row.address.resource_type, object_type)
-        });
-    has_type
-        && (rows().next().is_none()
-            || rows().any(|it| !differs_in_scope(&recorded_scope(it), scope)))
-}
-
-/// Whether a stack may have resources that a lookup for `object_type` can find. This is true of any
-/// stack with a saved plan, which can contain resources whose blocks we haven't read.
-pub(crate) fn has_blocks_of_type(stack: &LazyStack, object_type: &str) -> bool {
-    let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
-    let mut blocks = nodes.flat_map(|node| node.module.resources());
-    stack.plan.is_some()
-        || blocks.any(|it| {
-            matches!(
-                it.base().resource(),
-                Some((Mode::Managed, name, _)) if is_found_as(name, object_type)
-            )
-        })
-}
-
-fn is_found_as(resource_type: &str, object_type: &str) -> bool {
-    SearchType::find(resource_type).is_some_and(|it| it.finds == object_type)
+    let records = records.unpack_all();
+    records.is_empty()
+        || (records.iter()).any(|it| !differs_in_scope(&recorded_scope(&it.row), scope))
 }

@@ -17,15 +17,15 @@ use std::collections::BTreeSet;
 
 use gantrycd_claims::{
     Confidence, Link, LinkEnd, RowRef, Timing, may_share_objects, owners_found_by, single_searches,
+    stacks_providing,
 };
 use gantrycd_identity::MentionKind;
 use gantrycd_identity::search::FILTER_BLOCK;
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::LazyStack;
 use gantrycd_plan::uses::{ExactSearch, NewMatchCandidate, searchable_objects};
 use rayon::prelude::*;
 
-use super::searches::{differs_in_scope, has_blocks_of_type};
+use super::searches::differs_in_scope;
 use crate::model::TruncatedSearches;
 use crate::snapshot::Snapshot;
 
@@ -62,14 +62,13 @@ fn list_gains<'a>(
     types: &BTreeSet<&str>,
     truncated: &mut TruncatedSearches,
 ) -> Vec<(StackId, &'a NewMatchCandidate)> {
-    let may_gain = |stack: &&LazyStack| {
-        types.iter().any(|it| has_blocks_of_type(stack, it))
-            && (stack.knows_all_rows() || stack.assumed.is_some())
-    };
-    let stacks = snapshot.stacks.iter_lazy().as_slice().par_iter();
-    let by_stack = stacks
-        .map(|stack| &**stack)
-        .filter(may_gain)
+    let stacks = types
+        .iter()
+        .flat_map(|it| stacks_providing(&snapshot.claims, it));
+    let by_stack = BTreeSet::from_iter(stacks)
+        .into_par_iter()
+        .map(|id| snapshot.stacks.lazy(id))
+        .filter(|stack| stack.knows_all_rows() || stack.assumed.is_some())
         .map(|stack| (stack.id, &stack.search_changes().gained));
     let mut gained = Vec::new();
     for (stack, objects) in by_stack.collect::<Vec<_>>() {

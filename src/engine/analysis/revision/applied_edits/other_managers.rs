@@ -29,9 +29,8 @@ pub(super) fn add_other_managers(
     let unrecorded: BTreeSet<_> = stacks
         .old
         .argument_ids()
-        .declared
-        .iter()
-        .filter_map(|it| it.row)
+        .declared_names()
+        .filter_map(|(it, _)| it.row)
         .filter(|row| row.index() >= stacks.old.record_count())
         .collect();
     let uncreated = LazyCell::new(|| list_uncreated(stacks.new));

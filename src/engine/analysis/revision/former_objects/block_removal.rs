@@ -21,7 +21,6 @@ use gantrycd_identity::{Address, Mode, ModulePath};
 use gantrycd_inputs::config::{MissingFiles, Module, MoveEndpoint, MovedBlock};
 use gantrycd_inputs::project::ModuleTree;
 use gantrycd_plan::LazyStack;
-use gantrycd_plan::uses::DeclaredName;
 
 use crate::revision::affected::ObjectChange;
 
@@ -62,13 +61,17 @@ pub(super) fn find_plain_removal(
         return is_deleted.then_some(ObjectChange::Leaving);
     }
     let old_names = || stacks.old.argument_ids().written_names();
-    let mut gained = stacks.new.argument_ids().written_names().filter(|new| {
-        new.block.address == block && old_names().all(|it| it.name.id != new.name.id)
+    let gained = stacks.new.argument_ids().written_names();
+    let mut gained = gained.filter(|(instance, new)| {
+        instance.block.address == block && old_names().all(|(_, it)| it.id != new.id)
     });
-    let replaces_ended = |new: &DeclaredName| {
-        (ended.iter()).any(|it| it.name.form.is_comparable_with(new.name.form))
-    };
-    gained.any(replaces_ended).then_some(ObjectChange::Renamed)
+    gained
+        .any(|(_, new)| {
+            ended
+                .iter()
+                .any(|it| it.name.form.is_comparable_with(new.form))
+        })
+        .then_some(ObjectChange::Renamed)
 }
 
 /// Finds the module call at `address`, and returns its source if that is a literal.

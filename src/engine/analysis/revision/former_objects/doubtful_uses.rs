@@ -12,7 +12,9 @@
 
 use std::collections::BTreeSet;
 
-use gantrycd_claims::{RowRef, User, WeakUse, broken_readers, find_owner_of_mismatched_read};
+use gantrycd_claims::{
+    RowRef, User, WeakUse, broken_readers, find_owner_of_mismatched_read, stacks_providing,
+};
 use gantrycd_identity::Address;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::LazyStack;
@@ -153,7 +155,8 @@ fn add_possible_duplicates(
         .iter()
         .filter(|it| removed.contains(&it.address))
     {
-        for other in older.current.stacks.iter_lazy() {
+        for other in stacks_providing(&older.current.claims, &name.address.resource_type) {
+            let other = older.current.stacks.lazy(other);
             // Require the copy in the base revision too. If the same change adds it to the other
             // stack, this is a move.
             if let Some(copy) = find_copy(old, name, other)
@@ -181,7 +184,6 @@ fn find_copy<'s>(
     let is_candidate = other.directory != own.directory
         && (other.state.is_none() || own.state.is_none())
         && other.completeness.is_deployed()
-        && other.declares_type(resource_type)
         && may_share_scope(other, own, resource_type);
     let names = is_candidate.then(|| other.written_names())?;
     names.iter().find(|it| name.differs_only_by_scope(it))

@@ -19,7 +19,7 @@ use gantrycd_identity::Address;
 use gantrycd_identity::mention::{NameForm, TypeWords};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_plan::assumed::applied_configuration;
-use gantrycd_plan::uses::{DeclaredName, ObjectName};
+use gantrycd_plan::uses::ObjectName;
 use gantrycd_plan::{LazyStack, PlaceMatch};
 
 use super::block_removal::find_plain_removal;
@@ -171,7 +171,7 @@ fn list_ended_names<'a>(
 ) -> EndedNames<'a> {
     let facts = older.snapshot.claims.facts(old.id);
     let kept = new.iter().flat_map(|it| it.argument_ids().written_names());
-    let kept: BTreeSet<_> = kept.map(|it| (it.name.id, it.name.words)).collect();
+    let kept: BTreeSet<_> = kept.map(|(_, it)| (it.id, it.words)).collect();
     let kept_ids: BTreeSet<_> = kept.iter().map(|(id, _)| *id).collect();
     // An object in a module that couldn't be read may be of any type.
     let is_kept = |name: &ObjectName| {
@@ -185,19 +185,19 @@ fn list_ended_names<'a>(
         BTreeSet::from_iter(names.chain(facts.ids.owned.ids.iter().map(|(_, id)| *id)))
     });
     let mut ended = EndedNames::new();
-    let ids = old.argument_ids();
-    for (names, is_recorded) in [(&ids.declared, false), (&ids.applied_names, true)] {
-        for it @ DeclaredName { name, block, .. } in names.iter() {
-            // State may show that another object has taken the name, or that no object in an unread
-            // module ever had it. It can't confirm a guess.
-            if !is_kept(name)
-                && (matches!(name.form, NameForm::Guessed(_))
-                    || in_state.contains(&name.id) == is_recorded)
-                && !has_successor(older, old, name, &block.address)
-            {
-                let names = ended.entry((block.address.clone(), is_recorded));
-                names.or_default().push(NameOwner::declared(facts, it));
-            }
+    for (instance, name) in old.argument_ids().written_names() {
+        let address = &instance.block.address;
+        // State may show that another object has taken the name, or that no object in an unread module
+        // ever had it. It can't confirm a guess.
+        if !is_kept(name)
+            && (matches!(name.form, NameForm::Guessed { .. })
+                || in_state.contains(&name.id) == instance.is_applied)
+            && !has_successor(older, old, name, address)
+        {
+            let names = ended.entry((address.clone(), instance.is_applied));
+            names
+                .or_default()
+                .push(NameOwner::declared(facts, instance, *name));
         }
     }
     ended
@@ -208,7 +208,7 @@ fn list_ended_names<'a>(
 fn has_successor(older: &OlderSnapshot, old: &LazyStack, name: &ObjectName, block: &str) -> bool {
     let (current, revision) = (&older.current, &older.revision);
     let is_added = |stack: StackId| match revision.edited.get(&stack) {
-        Some(old) => (old.argument_ids().written_names()).all(|it| it.name.id != name.id),
+        Some(old) => (old.argument_ids().written_names()).all(|(_, it)| it.id != name.id),
         None => revision.edits(stack),
     };
     let has_credentials = |stack: StackId| {

@@ -5,9 +5,9 @@
 //! reported as not checked. Here, the [gap](crate::Gap) is the missing module.
 
 use std::cell::LazyCell;
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::OnceLock;
+use std::collections::BTreeSet;
 
+use gantrycd_claims::stacks_using;
 use gantrycd_identity::overlap::OverlapType;
 use gantrycd_identity::search::SearchType;
 use gantrycd_identity::{Address, ModulePath, ProviderRules, ResourceType};
@@ -21,8 +21,6 @@ use crate::revision::former_outputs::may_name_output;
 use crate::scopes::may_share_scope;
 use crate::snapshot::Snapshot;
 
-type StacksByType = BTreeMap<&'static str, BTreeSet<StackId>>;
-
 /// Answers which stacks in the workspace are too poorly known to rule out that an edit affects
 /// them.
 pub(crate) struct OtherStacks<'a> {
@@ -30,8 +28,6 @@ pub(crate) struct OtherStacks<'a> {
     /// The deployed stacks whose real state is missing or unused, so that only their configuration
     /// shows what they use.
     without_state: Vec<&'a LazyStack>,
-    /// For each resource type, the stacks with a data source that looks it up by tags or filters.
-    searching: OnceLock<StacksByType>,
 }
 
 impl<'a> OtherStacks<'a> {
@@ -41,7 +37,6 @@ impl<'a> OtherStacks<'a> {
         Self {
             snapshot,
             without_state: without_state.collect(),
-            searching: OnceLock::new(),
         }
     }
 
@@ -252,11 +247,9 @@ impl<'a> OtherStacks<'a> {
         resource_type: &str,
     ) -> Option<EditObstacle> {
         let wanted = SearchType::find(resource_type)?.finds;
-        let searching = self
-            .searching
-            .get_or_init(|| list_searching_stacks(self.snapshot));
-        let others = searching.get(wanted)?.iter().filter(|id| **id != owner.id);
-        let mut stacks: BTreeSet<_> = others.flat_map(|id| [*id, owner.id]).collect();
+        let others = stacks_using(&self.snapshot.claims, wanted).into_iter();
+        let others = others.filter(|id| *id != owner.id);
+        let mut stacks: BTreeSet<_> = others.flat_map(|id| [id, owner.id]).collect();
         stacks.retain(|id| is_state_unknown(self.snapshot.stacks.lazy(*id)));
         (!stacks.is_empty()).then(|| EditObstacle::UsesInState(stacks.into_iter().collect()))
     }
@@ -318,17 +311,4 @@ fn has_no_records(stack: &StackInput) -> bool {
 /// Whether a stack may have state that we haven't seen.
 pub(super) fn is_state_unknown(stack: &StackInput) -> bool {
     stack.real_state().is_none() && !stack.is_never_applied()
-}
-
-fn list_searching_stacks(snapshot: &Snapshot) -> StacksByType {
-    let mut stacks = StacksByType::new();
-    for stack in snapshot.stacks.iter_lazy() {
-        let modules = stack.tree.iter().flat_map(|tree| tree.distinct_modules());
-        for (_, block) in modules.flat_map(|it| it.data_sources()) {
-            if let Some(search) = block.base().block().label().and_then(SearchType::find) {
-                stacks.entry(search.finds).or_default().insert(stack.id);
-            }
-        }
-    }
-    stacks
 }

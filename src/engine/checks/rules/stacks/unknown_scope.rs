@@ -47,9 +47,9 @@
 //! ```
 
 mod copies;
-mod name_index;
 mod typed_blocks;
 mod wording;
+mod written_names;
 
 use std::collections::BTreeMap;
 use std::convert;
@@ -66,7 +66,6 @@ use rayon::prelude::*;
 
 use crate::fixes::ignore_comment_fix;
 use crate::model::{Check, CheckScope, Finding, Fix, Severity, codes};
-use name_index::NameIndex;
 use typed_blocks::TypedBlock;
 use wording::ScopeWording;
 
@@ -86,7 +85,6 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let names = UnscopedNames::new(&snapshot.claims);
     let taken = list_set_scopes(snapshot);
     let blocks = TypedBlock::list(snapshot);
-    let mut name_index = NameIndex::new(snapshot);
     let weigh = |collision: &PossibleCollision| {
         if copies::is_copy(snapshot, &names, collision) {
             copies::warn
@@ -97,15 +95,15 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = Vec::new();
     let mut marked = BTreeMap::<StackId, Vec<&TypedBlock>>::new();
     for block in &blocks {
-        // Try the claim index first, because it also covers state, and settings that have no name
-        // of their own. It only contains proven values, though, so fall back to comparing the names
+        // Try the proven names first, because they also cover state, and settings that have no name
+        // of their own. More than the scope may be unknown, though, so fall back to comparing the names
         // in the configuration.
         let finding = match find_typed_collision(snapshot, &names, block) {
             Some(collision) => {
                 let finding = ScopeWording::new(snapshot, &collision, &taken).finding_at(block);
                 Some(weigh(&collision)(finding))
             }
-            None => name_index.check(block, &taken),
+            None => written_names::check(snapshot, block, &taken),
         };
         if let Some(finding) = finding {
             findings.push(finding);

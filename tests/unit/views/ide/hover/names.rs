@@ -297,7 +297,7 @@ fn hover_explains_why_a_value_is_unknown_or_uncertain() {
         &[
             (
                 "stamped",
-                "unknown in a: [timestamp(…)](a/main.tf:4) can't be evaluated by gantrycd-ls",
+                "\"A-${…}\" in a: [timestamp(…)](a/main.tf:4) can't be evaluated by gantrycd-ls",
             ),
             ("missing", "unknown in a: [file(…)]"),
             ("partly", r#""logs-${…}-7%" in a: [var.unset]"#),

@@ -27,12 +27,12 @@ pub(super) fn check(snapshot: &Snapshot, id: StackId, findings: &mut StackFindin
     let names = names.filter(|new| new.is_exclusive);
     let mut groups: FxHashMap<_, Vec<&NewName>> = FxHashMap::default();
     for new in names.clone() {
-        let group = groups.entry((&new.name, new.configuration));
+        let group = groups.entry((new.key, new.configuration));
         group.or_default().push(new);
     }
     let mut reported = FxHashSet::default();
     for new in names {
-        let group = &groups[&(&new.name, new.configuration)];
+        let group = &groups[&(new.key, new.configuration)];
         if (group.len() > 1 || new.owner.is_some()) && reported.insert(new.block) {
             report(snapshot, stack, (new, group), findings);
         }
@@ -62,10 +62,8 @@ fn report(
         None => "also created",
     };
     let block = stack.resource(new.block);
-    let written = new
-        .arguments
-        .iter()
-        .filter(|it| block.attribute(it).is_some());
+    let arguments = new.rule.iter().flat_map(|it| it.rule().naming_arguments());
+    let written = arguments.filter(|it| block.attribute(it).is_some());
     let arguments: Vec<_> = written.map(ToString::to_string).collect();
     let equal = match arguments[..] {
         [] => "name".to_owned(),

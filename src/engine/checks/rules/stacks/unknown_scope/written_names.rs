@@ -14,11 +14,11 @@
 //!
 //! The zone is unknown here, so the finding only says that the records may conflict.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::{join_with, quote};
-use gantrycd_claims::{OtherScope, PossibleCollision, RowRef};
+use gantrycd_claims::{OtherScope, PossibleCollision, RowRef, stacks_providing};
 use gantrycd_plan::predict::WrittenName;
 use gantrycd_plan::{LazyStack, object_noun};
 use rayon::prelude::*;
@@ -30,93 +30,61 @@ use crate::model::steps::{Revision, Target};
 /// The maximum number of stacks for which a block in a shared module is compared.
 const MAX_STACKS: usize = 16;
 
-/// The configured resource names of all stacks, by resource type. The names for a type are
-/// collected the first time a block needs them.
-pub(super) struct NameIndex<'a> {
-    snapshot: &'a Snapshot,
-    by_type: HashMap<&'a str, Vec<NamedResource<'a>>>,
-}
-
 #[derive(Clone, Copy)]
 struct NamedResource<'a> {
     stack: &'a LazyStack,
     name: &'a WrittenName,
 }
 
-impl<'a> NameIndex<'a> {
-    pub(super) fn new(snapshot: &'a Snapshot) -> Self {
-        Self {
-            snapshot,
-            by_type: HashMap::new(),
+/// Returns a finding if a resource in another stack may have the same name as the newly typed `block`.
+/// `taken` contains the scope values that the settings already use.
+pub(super) fn check(
+    snapshot: &Snapshot,
+    block: &TypedBlock,
+    taken: &BTreeSet<&str>,
+) -> Option<Finding> {
+    let stacks = block.stacks().map(|id| &**snapshot.stacks.lazy(id));
+    // Skip stacks with state. It reveals the scope and the parent objects, so the exact comparison
+    // applies instead.
+    let stacks = stacks.filter(|it| it.state.is_none() && it.completeness.predicts_identities());
+    for own in stacks.take(MAX_STACKS).flat_map(NamedResource::list) {
+        if own.is_from(block)
+            && let Some(other) = find_other(snapshot, block, own)
+            // If the resource is already a known duplicate, reporting another possible one is just
+            // noise.
+            && own.rows().all(|row| snapshot.duplicate_of(row).is_none())
+        {
+            return Some(describe(snapshot, block, own, other, taken));
         }
     }
-
-    /// Returns a finding if a resource in another stack may have the same name as the newly typed
-    /// `block`. `taken` contains the scope values that the settings already use.
-    pub(super) fn check(&mut self, block: &TypedBlock, taken: &BTreeSet<&str>) -> Option<Finding> {
-        let snapshot = self.snapshot;
-        let stacks = block.stacks().map(|id| &**snapshot.stacks.lazy(id));
-        // Skip stacks with state. It reveals the scope and the parent objects, so the exact
-        // comparison applies instead.
-        let stacks =
-            stacks.filter(|it| it.state.is_none() && it.completeness.predicts_identities());
-        for own in stacks.take(MAX_STACKS).flat_map(NamedResource::list) {
-            if own.is_from(block)
-                && let Some(other) = self.find_other(block, own)
-                // If the resource is already a known duplicate, reporting another possible one is
-                // just noise.
-                && own.rows().all(|row| snapshot.duplicate_of(row).is_none())
-            {
-                return Some(describe(snapshot, block, own, other, taken));
-            }
-        }
-        None
-    }
-
-    /// Finds a resource in another stack that may have the same name as `own`. If there are
-    /// several, the one with the fewest unknown parts wins.
-    fn find_other(
-        &mut self,
-        block: &TypedBlock,
-        own: NamedResource<'a>,
-    ) -> Option<NamedResource<'a>> {
-        let snapshot = self.snapshot;
-        let state = &snapshot.claims.facts(own.stack.id).state;
-        let all = self
-            .by_type
-            .entry(&own.name.address.resource_type)
-            .or_insert_with_key(|resource_type| list_of_type(snapshot, resource_type));
-        let mut others: Vec<_> = all
-            .iter()
-            .copied()
-            .filter(|other| {
-                own.name.may_repeat(other.name)
-                // Environments share blocks on purpose.
-                && !other.is_from(block)
-                && other.stack.directory != own.stack.directory
-                && !snapshot.claims.facts(other.stack.id).state.is_same(state)
-            })
-            .collect();
-        others.sort_by_cached_key(|other| other.name.list_unknown_parts().len());
-        // If both blocks have resource instances in their plans, other checks compare them.
-        others
-            .into_iter()
-            .find(|other| own.rows().next().is_none() || other.rows().next().is_none())
-    }
+    None
 }
 
-fn list_of_type<'a>(snapshot: &'a Snapshot, resource_type: &str) -> Vec<NamedResource<'a>> {
-    snapshot
-        .stacks
-        .iter_lazy()
-        .collect::<Vec<_>>()
+/// Finds a resource in another stack that may have the same name as `own`. If there are several, the one
+/// with the fewest unknown parts wins.
+fn find_other<'a>(
+    snapshot: &'a Snapshot,
+    block: &TypedBlock,
+    own: NamedResource,
+) -> Option<NamedResource<'a>> {
+    let state = &snapshot.claims.facts(own.stack.id).state;
+    let mut others: Vec<_> = stacks_providing(&snapshot.claims, &own.name.address.resource_type)
         .into_par_iter()
-        .filter(|stack| {
-            stack.completeness.predicts_identities() && stack.declares_type(resource_type)
+        .map(|id| snapshot.stacks.lazy(id))
+        .filter(|it| {
+            it.completeness.predicts_identities()
+                && it.directory != own.stack.directory
+                && !snapshot.claims.facts(it.id).state.is_same(state)
         })
-        .flat_map_iter(|stack| NamedResource::list(stack))
-        .filter(|it| it.name.address.resource_type == resource_type)
-        .collect()
+        .flat_map_iter(|it| NamedResource::list(it))
+        // Environments share blocks on purpose.
+        .filter(|it| own.name.may_repeat(it.name) && !it.is_from(block))
+        .collect();
+    others.sort_by_cached_key(|other| other.name.list_unknown_parts().len());
+    // If both blocks have resource instances in their plans, other checks compare them.
+    others
+        .into_iter()
+        .find(|other| own.rows().next().is_none() || other.rows().next().is_none())
 }
 
 fn describe(
