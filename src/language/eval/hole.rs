@@ -8,8 +8,7 @@
 //! uppercase letters and none of the separators that IDs use, so it stays intact when an ID that
 //! contains it is lowercased or split.
 
-use std::borrow::Cow;
-use std::fmt::{self, Write as _};
+use std::fmt;
 use std::hash::{BuildHasher as _, Hash};
 
 use percent_encoding::percent_decode_str;
@@ -23,6 +22,9 @@ const ESCAPE: char = '~';
 
 /// Separates a hole's name from the digest that distinguishes it from others with that name.
 const DIGEST: char = '=';
+
+/// The letter that each [`HoleKind`] is spelled with.
+const LETTERS: &[u8] = b"iaolqt";
 
 /// Where the value behind a hole comes from.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -54,31 +56,53 @@ impl HoleKind {
     ];
 
     fn letter(self) -> char {
-        char::from(b"iaolqt"[self as usize])
+        LETTERS[self as usize].into()
     }
 
     /// Spells the hole of this kind that is called `name`.
     pub fn hole(self, name: &str) -> String {
-        let mut text = String::with_capacity(name.len() + 32);
-        text.extend([OPEN, self.letter()]);
-        for byte in name.bytes() {
-            match byte {
-                b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' => text.push(byte.into()),
-                _ => _ = write!(text, "{ESCAPE}{byte:02x}"),
+        self.spell(&escape(name), None)
+    }
+
+    /// Spells a hole that is shown as `name`, but only equals another with the same `identity`.
+    pub fn distinct_hole(self, name: &str, identity: impl Hash) -> String {
+        self.spell(&escape(name), Some(FxBuildHasher.hash_one(identity)))
+    }
+
+    pub(super) fn spell(self, escaped_name: &str, digest: Option<u64>) -> String {
+        let mut text = String::with_capacity(escaped_name.len() + 24);
+        text.push(OPEN);
+        text.push(self.letter());
+        text.push_str(escaped_name);
+        if let Some(digest) = digest {
+            text.push(DIGEST);
+            // Every unknown value gets a hole, and `write!` would take most of that time.
+            for byte in digest.to_le_bytes() {
+                push_hex(&mut text, byte);
             }
         }
         text.push(CLOSE);
         text
     }
+}
 
-    /// Spells a hole that is shown as `name`, but only equals another with the same `identity`.
-    pub fn distinct_hole(self, name: &str, identity: impl Hash) -> String {
-        let mut text = self.hole(name);
-        text.pop();
-        let digest = FxBuildHasher.hash_one(identity);
-        _ = write!(text, "{DIGEST}{digest:x}{CLOSE}");
-        text
+fn escape(name: &str) -> String {
+    let mut text = String::with_capacity(name.len() * 3 / 2);
+    for byte in name.bytes() {
+        if matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_') {
+            text.push(byte.into());
+        } else {
+            text.push(ESCAPE);
+            push_hex(&mut text, byte);
+        }
     }
+    text
+}
+
+fn push_hex(text: &mut String, byte: u8) {
+    const DIGITS: &[u8] = b"0123456789abcdef";
+    text.push(DIGITS[usize::from(byte >> 4)].into());
+    text.push(DIGITS[usize::from(byte & 15)].into());
 }
 
 /// One unknown part of a string, as it is spelled there.
@@ -101,8 +125,8 @@ impl<'a> Hole<'a> {
 
     /// Returns `None` for an anonymous hole.
     pub fn kind(self) -> Option<HoleKind> {
-        let letter = self.content().chars().next()?;
-        HoleKind::ALL.into_iter().find(|it| it.letter() == letter)
+        let letter = self.0.as_bytes().get(OPEN.len_utf8())?;
+        Some(HoleKind::ALL[LETTERS.iter().position(|it| it == letter)?])
     }
 
     pub fn is_input(self) -> bool {
@@ -110,21 +134,29 @@ impl<'a> Hole<'a> {
     }
 
     /// Returns the name that the hole is shown under, such as `var.env`.
-    pub fn name(self) -> Cow<'a, str> {
-        let name = self.content().get(1..).unwrap_or("unknown");
-        let name = name.split_once(DIGEST).map_or(name, |(name, _)| name);
-        if !name.contains(ESCAPE) {
-            return name.into();
-        }
-        let escaped = name.replace(ESCAPE, "%");
-        let decoded = percent_decode_str(&escaped).decode_utf8_lossy();
-        decoded.into_owned().into()
+    pub fn name(self) -> String {
+        let escaped = self
+            .escaped_name()
+            .unwrap_or("unknown")
+            .replace(ESCAPE, "%");
+        percent_decode_str(&escaped)
+            .decode_utf8_lossy()
+            .into_owned()
+    }
+
+    pub(super) fn escaped_name(self) -> Option<&'a str> {
+        let name = self.content().split(DIGEST).next()?.get(1..);
+        name.filter(|it| !it.is_empty())
     }
 
     /// Spells a hole for a value that is computed from this one in the way that `how` identifies.
     pub fn derive(self, how: impl Hash) -> String {
         match self.kind() {
-            Some(kind) => (kind.min(HoleKind::Other)).distinct_hole(&self.name(), (self, how)),
+            Some(kind) => {
+                let digest = FxBuildHasher.hash_one((self, how));
+                (kind.min(HoleKind::Other))
+                    .spell(self.escaped_name().unwrap_or_default(), Some(digest))
+            }
             None => self.0.to_owned(),
         }
     }

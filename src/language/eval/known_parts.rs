@@ -14,7 +14,7 @@ use std::sync::Arc;
 use rustc_hash::FxHasher;
 
 use super::evaluate::Evaluator;
-use super::hole::{Hole, HoleKind};
+use super::hole::{Hole, HoleKind, is_hole, list_holes};
 use super::partial_text::PartialText;
 use super::types::Type;
 use super::value::{Value, ValueData};
@@ -26,8 +26,9 @@ const MAX_OPERAND_SIZE: usize = 64;
 /// The number of sources after which a derived hole is only named after the first.
 const MAX_SOURCES: usize = 2;
 
-const SOURCE_SEPARATOR: &str = ", ";
-const MORE_SOURCES: &str = "…";
+/// `, ` and `…` as they are spelled in a hole's name.
+const SOURCE_SEPARATOR: &str = "~2c~20";
+const MORE_SOURCES: &str = "~e2~80~a6";
 
 /// The text of an unknown or sensitive value, with a hole for each part that can't be shown.
 #[derive(PartialEq, Hash, Debug)]
@@ -36,6 +37,7 @@ pub struct KnownParts {
     /// Whether the value is only sensitive because of what is behind the holes. Otherwise, it was
     /// marked afterwards, and `text` may be the secret.
     omits_secrets: bool,
+    has_anonymous_holes: bool,
 }
 
 impl Value {
@@ -43,6 +45,7 @@ impl Value {
     pub fn with_known_parts(mut self, text: PartialText) -> Self {
         let omits_secrets = self.is_sensitive();
         self.known_parts = Some(Arc::new(KnownParts {
+            has_anonymous_holes: text.contains(Hole::ANONYMOUS.as_str()),
             text,
             omits_secrets,
         }));
@@ -58,11 +61,18 @@ impl Value {
 
     /// Returns the value as a string, with a hole for each part that is unknown or sensitive.
     pub fn to_partial_text(&self) -> PartialText {
-        match (self.to_visible_text(), &self.known_parts) {
-            (Some(text), _) => PartialText::from(&*text),
-            (_, Some(parts)) if parts.omits_secrets || !self.is_sensitive() => parts.text.clone(),
-            _ => PartialText::unknown(),
-        }
+        let parts = || {
+            self.visible_parts()
+                .cloned()
+                .unwrap_or_else(PartialText::unknown)
+        };
+        self.to_visible_text()
+            .map_or_else(parts, |it| PartialText::from(&*it))
+    }
+
+    fn visible_parts(&self) -> Option<&PartialText> {
+        let parts = self.known_parts.as_ref()?;
+        (parts.omits_secrets || !self.is_sensitive()).then_some(&parts.text)
     }
 
     /// Makes an unknown result a hole that is derived from an operation and its operands.
@@ -80,7 +90,9 @@ impl Value {
 
 /// Whether one of the values that a hole is named after may be `reference`.
 pub fn may_come_from(hole: Hole, reference: &str) -> bool {
-    (hole.name().split(SOURCE_SEPARATOR)).any(|it| it.starts_with(reference) || it == MORE_SOURCES)
+    hole.name()
+        .split(", ")
+        .any(|it| it.starts_with(reference) || it == "…")
 }
 
 /// Returns the hole for the result of an operation. Returns `None` unless the operands contain holes,
@@ -93,28 +105,31 @@ pub(super) fn derive_hole(operation: impl Hash, operands: &[&Value]) -> Option<P
     }
     let mut sources = derivation.sources;
     if sources.len() > MAX_SOURCES {
-        sources.splice(1.., [MORE_SOURCES.to_owned()]);
+        sources.splice(1.., [MORE_SOURCES]);
     }
     let name = sources.join(SOURCE_SEPARATOR);
     let kind = derivation.kind?.min(HoleKind::Other);
-    Some(kind.distinct_hole(&name, derivation.hasher.finish()).into())
+    Some(kind.spell(&name, Some(derivation.hasher.finish())).into())
 }
 
 #[derive(Default)]
-struct Derivation {
+struct Derivation<'a> {
     hasher: FxHasher,
     /// The least comparable kind among the holes so far.
     kind: Option<HoleKind>,
-    sources: Vec<String>,
+    sources: Vec<&'a str>,
 }
 
-impl Derivation {
-    fn add(&mut self, value: &Value) -> Option<()> {
+impl<'a> Derivation<'a> {
+    fn add(&mut self, value: &'a Value) -> Option<()> {
         match &value.data {
             ValueData::Partial(_) => return None,
-            ValueData::Null(_) => {}
-            _ if value.is_primitive() || !value.is_known() || value.is_sensitive() => {
-                self.add_text(&value.to_partial_text())?
+            _ if !value.is_known() || value.is_sensitive() => {
+                self.add_text(value.visible_parts()?)?
+            }
+            ValueData::Text(text) => self.add_text(text)?,
+            ValueData::Null(_) | ValueData::Bool(_) | ValueData::Number(_) => {
+                value.data.hash(&mut self.hasher)
             }
             _ => {
                 value.child_count().hash(&mut self.hasher);
@@ -128,13 +143,17 @@ impl Derivation {
         Some(())
     }
 
-    fn add_text(&mut self, text: &PartialText) -> Option<()> {
+    fn add_text(&mut self, text: &'a str) -> Option<()> {
         text.hash(&mut self.hasher);
-        for hole in text.holes() {
+        for hole in list_holes(text) {
             self.kind = self.kind.max(Some(hole.kind()?));
-            for source in hole.name().split(SOURCE_SEPARATOR) {
-                if self.sources.iter().all(|it| it != source) {
-                    self.sources.push(source.to_owned());
+            for source in hole
+                .escaped_name()
+                .into_iter()
+                .flat_map(|it| it.split(SOURCE_SEPARATOR))
+            {
+                if !self.sources.contains(&source) {
+                    self.sources.push(source);
                 }
             }
         }
@@ -146,7 +165,11 @@ impl Evaluator<'_> {
     /// Names the anonymous holes in the value of `expression` after that expression. Where inputs are
     /// opaque, so is a string that needs nothing else.
     pub(super) fn name_holes(&self, value: Value, expression: &Expression) -> Value {
-        if value.data == ValueData::Unknown(Type::Text)
+        let is_secret = value.is_sensitive() && !value.is_collection();
+        if !is_secret && !matches!(value.data, ValueData::Unknown(_)) {
+            return value;
+        }
+        if matches!(value.data, ValueData::Unknown(Type::Text))
             && self.scope.has_opaque_inputs()
             && let Some(parts) = &value.known_parts
             && parts.text.only_needs_inputs()
@@ -154,32 +177,26 @@ impl Evaluator<'_> {
             return value.with_data(Value::text(&parts.text).data);
         }
         // A secret that will be shown is only known by its name, unless it is put together here.
-        let is_secret = value.is_sensitive() && !value.is_collection();
         let is_hidden = is_secret
             && self.scope.is_inspection()
             && !matches!(expression.kind, ExpressionKind::Template(_));
-        if !is_secret && !matches!(value.data, ValueData::Unknown(_)) {
-            return value;
-        }
         let text = match &value.known_parts {
-            Some(parts) if !is_hidden => {
-                if !parts.text.contains(Hole::ANONYMOUS.as_str()) {
-                    return value;
-                }
-                value.to_partial_text()
-            }
-            _ => PartialText::unknown(),
+            Some(parts) if !is_hidden && !parts.has_anonymous_holes => return value,
+            _ => value
+                .visible_parts()
+                .filter(|it| !is_hidden && !is_hole(it)),
         };
         let Some(name) = self.scope.name_hole(expression, value.is_known()) else {
             return value;
         };
-        if &*text == Hole::ANONYMOUS.as_str() {
+        let Some(text) = text else {
             return value.with_known_parts(name.into());
-        }
+        };
         let mut positions = 0..;
-        value.with_known_parts(text.map_holes(|hole| match hole {
+        let text = text.map_holes(|hole| match hole {
             Hole::ANONYMOUS => Hole(&name).derive(positions.next()),
             _ => hole.as_str().to_owned(),
-        }))
+        });
+        value.with_known_parts(text)
     }
 }

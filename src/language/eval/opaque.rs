@@ -5,11 +5,14 @@
 //! like any other. The planner uses this to follow `aws_vpc.main.id` through locals and modules, and to
 //! find the names that an unset variable ends up in. Operations that depend on its content yield
 //! another hole.
+//!
+//! An opaque input is taken to be a plain name that the code doesn't treat specially, so
+//! `var.env == "prod"` is false. Whatever is found that way is only a guess.
 
 use std::collections::BTreeSet;
 
 use super::Value;
-use super::hole::{HoleKind, has_holes, list_holes};
+use super::hole::{Hole, HoleKind, has_holes, list_holes};
 
 /// Separates a traced hole's own name from the names of its [peers](Traced::peers).
 const PEER: &str = "\n";
@@ -38,10 +41,13 @@ const PASSING_FUNCTIONS: [&str; 6] = [
     "tostring",
 ];
 
-/// Functions that only read the text around an input, assuming that the input is a plain name.
-const FRAMING_FUNCTIONS: [&str; 6] = [
+/// Functions that only read the text around an input, or compare it as a whole.
+const FRAMING_FUNCTIONS: [&str; 9] = [
     "chomp",
+    "contains",
+    "endswith",
     "jsondecode",
+    "startswith",
     "trimprefix",
     "trimspace",
     "trimsuffix",
@@ -108,17 +114,20 @@ pub(super) fn join_peers(function: &str, result: Value) -> Value {
 
 /// Whether a function's result depends on what is behind a hole in one of its arguments.
 pub(super) fn reads_holes(function: &str, arguments: &[Value]) -> bool {
-    let is_read = |argument: &Value| {
-        argument.is_opaque()
-            && !(FRAMING_FUNCTIONS.contains(&function)
-                && argument.to_partial_text().only_needs_inputs())
+    let is_read = |it: &Value| {
+        it.is_opaque() && !(FRAMING_FUNCTIONS.contains(&function) && has_only_inputs(it))
     };
     arguments.iter().any(is_read) && !PASSING_FUNCTIONS.contains(&function)
 }
 
-/// Whether `==` can be decided for two values. An opaque string can't be compared with another
-/// non-empty string, because its content is unknown.
+/// Whether `==` can be decided for two values. A hole for anything but an input could be any non-empty
+/// string.
 pub(super) fn can_compare(left: &Value, right: &Value) -> bool {
     let is_blank = |side: &Value| side.as_text().is_none_or(str::is_empty);
-    is_blank(left) || is_blank(right) || !left.is_opaque() && !right.is_opaque()
+    is_blank(left) || is_blank(right) || has_only_inputs(left) && has_only_inputs(right)
+}
+
+fn has_only_inputs(value: &Value) -> bool {
+    let text = value.as_text().filter(|it| has_holes(it));
+    text.is_none_or(|it| list_holes(it).all(Hole::is_input))
 }

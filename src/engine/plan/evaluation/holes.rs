@@ -9,11 +9,13 @@
 //! so it can be compared with `var.env` in another stack. The second only means something in this
 //! stack.
 
+use std::hash::{Hash as _, Hasher as _};
 use std::iter::successors;
 
 use gantrycd_identity::Mode;
 use gantrycd_language::eval::{HoleKind, PartialText};
 use gantrycd_language::syntax::{Expression, ExpressionKind};
+use rustc_hash::FxHasher;
 use smallvec::SmallVec;
 
 use super::{BlockInstance, Evaluation, EvaluationScope, InstanceId, Repetition};
@@ -38,14 +40,14 @@ pub(super) fn name_hole(
     is_secret: bool,
 ) -> String {
     let (evaluation, source) = (scope.evaluation, scope.file.source());
-    let name = find_reference(expression).map_or("unknown", |it| source.slice(it.span));
+    let text = source.slice(expression.span);
     let module = evaluation
         .stack
         .node_module(evaluation.module_node(scope.instance));
     let kind = match split_path(expression)[..] {
         _ if is_secret => HoleKind::Other,
-        ["var", ..] if scope.instance == InstanceId::ROOT => return HoleKind::Input.hole(name),
-        ["terraform" | "tofu", "workspace"] => return HoleKind::Input.hole(name),
+        ["var", ..] if scope.instance == InstanceId::ROOT => return HoleKind::Input.hole(text),
+        ["terraform" | "tofu", "workspace"] => return HoleKind::Input.hole(text),
         // Without arguments, no edit can make a data source find something else.
         ["data", data_type, name, ..]
             if (module.resource(Mode::Data, data_type, name))
@@ -62,18 +64,25 @@ pub(super) fn name_hole(
         }
         _ => HoleKind::Other,
     };
-    let calls = successors(evaluation.calling_block(scope.instance), |call| {
-        evaluation.calling_block(call.module_instance)
-    });
-    let calls = calls.map(|call| {
-        let key = match call.repetition {
-            Repetition::Keyed(key, _) => Some(key),
-            Repetition::Single | Repetition::Unknown => None,
-        };
-        (call.block.base().block().label(), key)
-    });
-    let calls: SmallVec<_, 4> = calls.collect();
-    kind.distinct_hole(name, (&calls[..], source.slice(expression.span)))
+    let mut calls = FxHasher::default();
+    let instances = evaluation.instances.borrow();
+    for called in successors(Some(&instances[scope.instance]), |it| {
+        Some(&instances[it.parent?])
+    }) {
+        if let Some((_, call)) = &evaluation.tree.nodes()[called.module_node].caller {
+            call.base().block().label().hash(&mut calls);
+        }
+        if let Repetition::Keyed(key, _) = &called.repetition {
+            key.hash(&mut calls);
+        }
+    }
+    // Only an inspection shows these names, and they are slow to spell.
+    let reference = evaluation
+        .is_inspection
+        .then(|| find_reference(expression))
+        .flatten();
+    let name = reference.map_or("", |it| source.slice(it.span));
+    kind.distinct_hole(name, (calls.finish(), text))
 }
 
 /// Returns the first chain such as `var.names[0]` or `aws_vpc.main.id` in an expression.
