@@ -47,11 +47,11 @@ pub use convert::{EvalError, EvalResult};
 pub use evaluate::{constant, evaluate, evaluate_with_uncertainty, try_evaluate};
 pub use functions::json::{encode as encode_json, json_to_value, value_to_json};
 pub use hole::{Hole, HoleKind, Part, has_hole_of, has_holes, is_hole, list_holes, split_holes};
-pub use known_parts::may_come_from;
 pub use opaque::Traced;
 pub use partial_text::PartialText;
 pub use scope::{ResolvedReference, Scope};
 pub use types::Type;
+pub use unknown_calls::builds_text;
 pub use value::{
     KeyLookup, Location, Marks, ReferenceStep, Value, ValueData, ValueEntry, ValueOrigin,
 };

@@ -171,6 +171,8 @@ pub struct Evaluation<'a> {
     hides_outputs: bool,
     /// Whether to treat all attributes of the stack's managed resources as unknown.
     hides_resources: bool,
+    /// Whether holes that aren't inputs are identified by their code, instead of being anonymous.
+    compares_holes: bool,
     /// What to assume about the inputs that are unknown.
     guess: Option<Guess>,
     /// How many times an expression has read `each` or `count`. Derived evaluations share the
@@ -246,6 +248,7 @@ impl<'a> Evaluation<'a> {
             shows_questions: false,
             hides_outputs: false,
             hides_resources: false,
+            compares_holes: false,
             guess: None,
             key_reads: Rc::default(),
             source_values: RefCell::default(),

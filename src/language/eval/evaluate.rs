@@ -235,8 +235,11 @@ impl Evaluator<'_> {
             self.note_possible_error();
             self.scope.report_limit(limit, expression.span);
         }
-        let value = result.unwrap_or_else(|| Ok(self.unsupported()))?;
-        Ok(self.name_holes(value, expression))
+        match result {
+            Some(Ok(value)) if value.may_have_holes() => Ok(self.name_holes(value, expression)),
+            Some(result) => result,
+            None => Ok(self.unsupported()),
+        }
     }
 
     /// Evaluates an expression according to its kind. The arms delegate to other functions to keep

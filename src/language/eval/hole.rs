@@ -24,7 +24,7 @@ const ESCAPE: char = '~';
 const DIGEST: char = '=';
 
 /// The letter that each [`HoleKind`] is spelled with.
-const LETTERS: &[u8] = b"iaolqt";
+const LETTERS: &[u8] = b"iolqt";
 
 /// Where the value behind a hole comes from.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -32,10 +32,8 @@ pub enum HoleKind {
     /// A root variable, the workspace, the account or the region, or a value computed from nothing
     /// else. It is the same in any two stacks that are given the same inputs.
     Input,
-    /// An attribute that a provider computes, or a value computed from such attributes and inputs.
-    /// It is the same in every revision of its stack.
-    Attribute,
-    /// Any other value. It is only identified by the code that produces it.
+    /// Any other value. It is identified by the code that produces it, so it only means something
+    /// in one version of one stack.
     Other,
     /// The account or server that a label in the `scopes` setting stands for.
     Label,
@@ -46,9 +44,8 @@ pub enum HoleKind {
 }
 
 impl HoleKind {
-    const ALL: [Self; 6] = [
+    const ALL: [Self; 5] = [
         Self::Input,
-        Self::Attribute,
         Self::Other,
         Self::Label,
         Self::Lookup,
@@ -131,6 +128,11 @@ impl<'a> Hole<'a> {
 
     pub fn is_input(self) -> bool {
         self.kind() == Some(HoleKind::Input)
+    }
+
+    /// Whether the hole is only named after what its value is computed from.
+    pub fn is_computed(self) -> bool {
+        self.0.contains(DIGEST)
     }
 
     /// Returns the name that the hole is shown under, such as `var.env`.

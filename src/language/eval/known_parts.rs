@@ -17,6 +17,7 @@ use super::evaluate::Evaluator;
 use super::hole::{Hole, HoleKind, is_hole, list_holes};
 use super::partial_text::PartialText;
 use super::types::Type;
+use super::unknown_calls::builds_text;
 use super::value::{Value, ValueData};
 use crate::syntax::{Expression, ExpressionKind};
 
@@ -70,6 +71,10 @@ impl Value {
             .map_or_else(parts, |it| PartialText::from(&*it))
     }
 
+    pub(super) fn may_have_holes(&self) -> bool {
+        matches!(self.data, ValueData::Unknown(_)) || self.is_sensitive() && !self.is_collection()
+    }
+
     fn visible_parts(&self) -> Option<&PartialText> {
         let parts = self.known_parts.as_ref()?;
         (parts.omits_secrets || !self.is_sensitive()).then_some(&parts.text)
@@ -86,13 +91,6 @@ impl Value {
             None => self,
         }
     }
-}
-
-/// Whether one of the values that a hole is named after may be `reference`.
-pub fn may_come_from(hole: Hole, reference: &str) -> bool {
-    hole.name()
-        .split(", ")
-        .any(|it| it.starts_with(reference) || it == "…")
 }
 
 /// Returns the hole for the result of an operation. Returns `None` unless the operands contain holes,
@@ -165,10 +163,6 @@ impl Evaluator<'_> {
     /// Names the anonymous holes in the value of `expression` after that expression. Where inputs are
     /// opaque, so is a string that needs nothing else.
     pub(super) fn name_holes(&self, value: Value, expression: &Expression) -> Value {
-        let is_secret = value.is_sensitive() && !value.is_collection();
-        if !is_secret && !matches!(value.data, ValueData::Unknown(_)) {
-            return value;
-        }
         if matches!(value.data, ValueData::Unknown(Type::Text))
             && self.scope.has_opaque_inputs()
             && let Some(parts) = &value.known_parts
@@ -176,10 +170,21 @@ impl Evaluator<'_> {
         {
             return value.with_data(Value::text(&parts.text).data);
         }
-        // A secret that will be shown is only known by its name, unless it is put together here.
-        let is_hidden = is_secret
-            && self.scope.is_inspection()
-            && !matches!(expression.kind, ExpressionKind::Template(_));
+        let is_secret = value.is_sensitive();
+        // A secret that will be shown is only known by its name, unless its text is put together here.
+        let is_hidden = self.scope.is_inspection()
+            && match &expression.kind {
+                ExpressionKind::Template(_) => false,
+                ExpressionKind::Call(call) => is_secret && !builds_text(&call.name.text),
+                // A reference describes a computed value better than its operands do.
+                ExpressionKind::Attribute(..) | ExpressionKind::Index(..) => {
+                    is_secret
+                        || value
+                            .visible_parts()
+                            .is_some_and(|it| is_hole(it) && Hole(it).is_computed())
+                }
+                _ => is_secret,
+            };
         let text = match &value.known_parts {
             Some(parts) if !is_hidden && !parts.has_anonymous_holes => return value,
             _ => value

@@ -97,7 +97,7 @@ impl Value {
             value @ Self {
                 data: ValueData::Text(_) | ValueData::Unknown(_),
                 ..
-            } if is_secret && !value.is_switch() => value.with_marks(Marks::SENSITIVE),
+            } if is_secret && !value.is_switch() => value.into_secret(),
             value => value.with_sensitive_entries(|key| {
                 let mut pairs = NAMED_VALUES
                     .iter()
@@ -113,6 +113,12 @@ impl Value {
         }
     }
 
+    /// Marks a value as sensitive, including the text around its holes.
+    fn into_secret(mut self) -> Self {
+        self.known_parts = None;
+        self.with_marks(Marks::SENSITIVE)
+    }
+
     fn is_switch(&self) -> bool {
         matches!(
             self.data,
@@ -124,7 +130,7 @@ impl Value {
     pub fn with_sensitive_entries(&self, is_hidden: impl Fn(&str) -> bool) -> Self {
         let mut keys = self.entries().iter().map(|entry| &*entry.key);
         self.with_data(self.map_children(&mut |child| match keys.next() {
-            Some(key) if is_hidden(key) => child.clone().with_marks(Marks::SENSITIVE),
+            Some(key) if is_hidden(key) => child.clone().into_secret(),
             _ => child.clone(),
         }))
     }
@@ -142,11 +148,7 @@ impl Value {
                     .is_some_and(|it| is_secret(&it.to_glob())),
                 _ => part.entries().iter().any(|entry| is_secret(&entry.key)),
             };
-            if has_secret {
-                part.with_marks(Marks::SENSITIVE)
-            } else {
-                part
-            }
+            if has_secret { part.into_secret() } else { part }
         })
     }
 
@@ -154,7 +156,7 @@ impl Value {
     /// elements match any step.
     pub fn mark_sensitive_at(self, path: &[Option<CompactString>]) -> Self {
         let Some((wanted, rest)) = path.split_first() else {
-            return self.with_marks(Marks::SENSITIVE);
+            return self.into_secret();
         };
         let mut keys = self.entries().iter().map(|entry| &*entry.key);
         self.with_data(self.map_children(&mut |child| match (wanted, keys.next()) {

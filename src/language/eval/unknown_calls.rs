@@ -1,7 +1,7 @@
 //! Works out what is known about the result of a function call whose arguments have holes.
 //!
 //! `format("app-%s", var.env)` starts with `app-`, and `substr(var.env, 0, 3)` is a hole of its own.
-//! No function that reads a string is ever given the spelling of a hole.
+//! Neither function is given the spelling of the hole.
 //!
 //! If all arguments are known, the call itself is the reason for an unknown result. That reason is
 //! recorded during an inspection, which is an evaluation whose values are shown to the user.
@@ -16,6 +16,9 @@ use super::known_parts::derive_hole;
 use super::partial_text::{MAX_LENGTH, PartialText};
 use super::types::Type;
 use super::value::{Value, ValueData};
+
+/// The length that an opaque input is assumed not to exceed.
+const INPUT_LENGTH: usize = 12;
 
 impl Evaluator<'_> {
     /// Adds what is known about an unknown `result`. Other results are returned unchanged.
@@ -94,6 +97,13 @@ impl Evaluator<'_> {
                 encode_known_parts(document, &mut json);
                 text.push(&json);
             }
+            ("substr", [own, start, length])
+                if own.is_opaque()
+                    && start.as_integer() == Some(0)
+                    && fits(own, length.as_integer()?) =>
+            {
+                text = own.to_partial_text()
+            }
             ("lower" | "upper", [own]) => self.append_characters(name, own, &[], &mut text)?,
             ("replace", [own, rest @ ..])
                 if is_one_character(&rest.first()?.to_visible_text()?) =>
@@ -164,6 +174,20 @@ impl Evaluator<'_> {
         let result = self.apply_function(functions::find(name)?, arguments);
         Some(result.ok()?.to_partial_text())
     }
+}
+
+/// Whether a function keeps the text around the holes in its arguments, and derives any new hole from
+/// nothing else.
+pub fn builds_text(function: &str) -> bool {
+    matches!(function, "format" | "join" | "lower" | "replace" | "upper")
+}
+
+/// Whether a string of inputs is probably no longer than `length`. Names are often cut off at a limit
+/// that they never reach.
+fn fits(value: &Value, length: i64) -> bool {
+    let text = value.to_partial_text();
+    let expected = text.texts().map(str::len).sum::<usize>() + text.holes().count() * INPUT_LENGTH;
+    text.only_needs_inputs() && usize::try_from(length).is_ok_and(|it| expected <= it)
 }
 
 /// Whether what `replace` searches for is a single character, or a class such as `/[^a-z]/`.

@@ -52,6 +52,7 @@ mod toggles;
 mod touched;
 mod two_clones;
 mod unchecked_edits;
+mod unknown_parts;
 mod unknown_syntax;
 mod unrelated_edits;
 mod used_files;

@@ -16,23 +16,24 @@
 
 mod expressions;
 mod references;
+mod texts;
 
-use std::cell::{Cell, LazyCell, RefCell};
+use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{BuildHasher, Hash};
-use std::iter::successors;
 use std::rc::Rc;
 
-use gantrycd_base::versions::Versions;
 use gantrycd_identity::template::split_path;
 use gantrycd_identity::{Address, InstanceKey};
 use gantrycd_inputs::config::{Argument, MergedBlock};
-use gantrycd_language::eval::{Hole, HoleKind, PartialText, Value, has_holes, may_come_from};
+use gantrycd_language::eval::Value;
 use gantrycd_language::syntax::{Body, NestedBlock};
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::evaluation::{BlockInstance, Evaluation, EvaluationScope, SourceValue};
 use references::Referent;
+
+pub(super) use texts::{WrittenText, has_same_value};
 
 /// The digests of a block's arguments, keyed by argument name or nested block type. Null arguments
 /// are omitted.
@@ -54,7 +55,7 @@ pub struct InputEdits {
 
 /// Computes the digests for one revision of a stack, and caches those of the definitions it
 /// follows.
-pub(super) struct Digester<'a> {
+pub(crate) struct Digester<'a> {
     pub(super) evaluation: Evaluation<'a>,
     /// The previous address of each moved resource, so that a `moved` block doesn't change any
     /// digest.
@@ -79,7 +80,7 @@ struct Context<'a> {
 impl<'a> Digester<'a> {
     pub(super) fn new(evaluation: Evaluation<'a>, input_edits: Option<&'a InputEdits>) -> Self {
         Self {
-            evaluation,
+            evaluation: evaluation.with_comparable_holes(),
             old_addresses: BTreeMap::new(),
             input_edits,
             followed: RefCell::default(),
@@ -134,32 +135,6 @@ impl<'a> Digester<'a> {
                 .flatten()
                 .map(|it| self.digest_written(block, it, &[])),
         )
-    }
-
-    /// Returns a string argument with holes that are only equal to those of another revision if their
-    /// values are. Returns `None` if it is omitted, or empty, in which case the provider picks a value
-    /// too.
-    pub(super) fn spell(&self, block: &BlockInstance, path: &str) -> Option<PartialText> {
-        let value = self.evaluation.argument_at(block, path);
-        if value.is_null() || value.is_collection() || value.as_text() == Some("") {
-            return None;
-        }
-        let is_edited = |hole| {
-            let mut variables = self.input_edits.iter().flat_map(|it| &it.variables);
-            variables.any(|name| may_come_from(hole, &format!("var.{name}")))
-        };
-        // What `each.value` stands for depends on the `for_each` of the block and of its callers.
-        let repetitions = LazyCell::new(|| {
-            let blocks = successors(Some(block.clone()), |it| {
-                self.evaluation.calling_block(it.module_instance)
-            });
-            combine(blocks.filter_map(|it| self.digest_repetition(&it)))
-        });
-        Some(value.to_partial_text().map_holes(|hole| match hole.kind() {
-            _ if is_edited(hole) => Hole::ANONYMOUS.as_str().to_owned(),
-            Some(HoleKind::Other) => hole.derive(*repetitions),
-            _ => hole.as_str().to_owned(),
-        }))
     }
 
     fn digest_written(&self, block: &BlockInstance, argument: &Argument, path: &[Selector]) -> u64 {
@@ -260,18 +235,4 @@ fn select<'v>(value: &'v Value, key: &InstanceKey) -> Option<&'v Value> {
         InstanceKey::Name(name) => value.entry_value(name),
         InstanceKey::Index(index) => value.elements().get(usize::try_from(*index).ok()?),
     }
-}
-
-/// Whether two versions of a block have the same value for an argument, even if one of them builds
-/// it differently, such as with `format`.
-pub(super) fn has_same_value(versions: Versions<(&Digester, &BlockInstance)>, path: &str) -> bool {
-    let digests = versions.map(|(digester, block)| digester.digest_argument(block, path));
-    let is_respelled = || {
-        let texts = versions.map(|(digester, block)| digester.spell(block, path));
-        let is_stable =
-            |hole: Hole| matches!(hole.kind(), Some(HoleKind::Input | HoleKind::Attribute));
-        texts.old == texts.new
-            && (texts.old).is_some_and(|it| has_holes(&it) && it.holes().all(is_stable))
-    };
-    digests.old == digests.new || digests.old.is_some() && digests.new.is_some() && is_respelled()
 }

@@ -131,7 +131,9 @@ impl Evaluation<'_> {
         Some(NameForm::Guessed {
             guess,
             holes: WordHash::new(&String::from_iter(holes)),
-            is_distinctive: PlainName::is_distinctive(&literal.to_ascii_lowercase()),
+            // The literal text may be behind a hole, as in `substr("jobs-${var.env}", 0, 8)`.
+            is_distinctive: text.holes().any(Hole::is_computed)
+                || PlainName::is_distinctive(&literal.to_ascii_lowercase()),
         })
     }
 }

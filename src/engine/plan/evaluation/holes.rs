@@ -12,7 +12,6 @@
 use std::hash::{Hash as _, Hasher as _};
 use std::iter::successors;
 
-use gantrycd_identity::Mode;
 use gantrycd_language::eval::{HoleKind, PartialText};
 use gantrycd_language::syntax::{Expression, ExpressionKind};
 use rustc_hash::FxHasher;
@@ -21,6 +20,15 @@ use smallvec::SmallVec;
 use super::{BlockInstance, Evaluation, EvaluationScope, InstanceId, Repetition};
 
 impl Evaluation<'_> {
+    /// Makes this evaluation name the holes that aren't inputs, so that they can be compared with those
+    /// of another revision. Nothing may have been evaluated yet.
+    pub(crate) fn with_comparable_holes(self) -> Self {
+        Self {
+            compares_holes: true,
+            ..self
+        }
+    }
+
     /// Returns an argument as a string with holes, or `None` if the block doesn't set it. A value that
     /// may be null is a single hole.
     pub(crate) fn argument_text(
@@ -38,35 +46,39 @@ pub(super) fn name_hole(
     scope: &EvaluationScope,
     expression: &Expression,
     is_secret: bool,
-) -> String {
+) -> Option<String> {
     let (evaluation, source) = (scope.evaluation, scope.file.source());
-    let text = source.slice(expression.span);
-    let module = evaluation
-        .stack
-        .node_module(evaluation.module_node(scope.instance));
-    let kind = match split_path(expression)[..] {
-        _ if is_secret => HoleKind::Other,
-        ["var", ..] if scope.instance == InstanceId::ROOT => return HoleKind::Input.hole(text),
-        ["terraform" | "tofu", "workspace"] => return HoleKind::Input.hole(text),
-        // Without arguments, no edit can make a data source find something else.
-        ["data", data_type, name, ..]
-            if (module.resource(Mode::Data, data_type, name))
-                .is_some_and(|it| it.provider_arguments().is_empty()) =>
-        {
-            HoleKind::Attribute
-        }
-        [resource_type, name, ..]
-            if module
-                .resource(Mode::Managed, resource_type, name)
-                .is_some() =>
-        {
-            HoleKind::Attribute
-        }
-        _ => HoleKind::Other,
+    let is_input = match split_path(expression)[..] {
+        ["var", ..] => scope.instance == InstanceId::ROOT,
+        ["terraform" | "tofu", "workspace"] => true,
+        _ => false,
     };
+    if is_input && !is_secret {
+        return Some(HoleKind::Input.hole(source.slice(expression.span)));
+    }
+    // Naming every other hole would slow down each check, so that is left to those who read the names.
+    if evaluation.is_inspection {
+        let reference = find_reference(expression);
+        let name = reference.map_or("", |it| source.slice(it.span));
+        return Some(match reference {
+            Some(it) if it.span == expression.span => HoleKind::Other.hole(name),
+            _ => HoleKind::Other.distinct_hole(name, expression.span),
+        });
+    }
+    evaluation.compares_holes.then(|| {
+        let place = (
+            hash_calls(evaluation, scope.instance),
+            source.slice(expression.span),
+        );
+        HoleKind::Other.distinct_hole("", place)
+    })
+}
+
+/// Hashes the path of a module instance, which unlike its ID is the same in every revision.
+fn hash_calls(evaluation: &Evaluation, instance: InstanceId) -> u64 {
     let mut calls = FxHasher::default();
     let instances = evaluation.instances.borrow();
-    for called in successors(Some(&instances[scope.instance]), |it| {
+    for called in successors(Some(&instances[instance]), |it| {
         Some(&instances[it.parent?])
     }) {
         if let Some((_, call)) = &evaluation.tree.nodes()[called.module_node].caller {
@@ -76,13 +88,7 @@ pub(super) fn name_hole(
             key.hash(&mut calls);
         }
     }
-    // Only an inspection shows these names, and they are slow to spell.
-    let reference = evaluation
-        .is_inspection
-        .then(|| find_reference(expression))
-        .flatten();
-    let name = reference.map_or("", |it| source.slice(it.span));
-    kind.distinct_hole(name, (calls.finish(), text))
+    calls.finish()
 }
 
 /// Returns the first chain such as `var.names[0]` or `aws_vpc.main.id` in an expression.

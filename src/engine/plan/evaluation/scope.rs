@@ -106,7 +106,7 @@ impl Scope for EvaluationScope<'_> {
     }
 
     fn name_hole(&self, expression: &Expression, is_secret: bool) -> Option<String> {
-        Some(name_hole(self, expression, is_secret))
+        name_hole(self, expression, is_secret)
     }
 
     fn has_opaque_inputs(&self) -> bool {

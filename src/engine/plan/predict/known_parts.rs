@@ -15,7 +15,7 @@ use gantrycd_identity::{
 };
 use gantrycd_inputs::config::MergedBlock;
 use gantrycd_inputs::project::ResourceId;
-use gantrycd_language::eval::{Hole, HoleKind, PartialText, Value, has_holes};
+use gantrycd_language::eval::{Hole, HoleKind, PartialText, Value, has_holes, is_hole};
 
 use super::written_names::list_key_arguments;
 use super::{Planner, with_evaluations, with_planner};
@@ -266,6 +266,8 @@ fn spell_argument(
     };
     Some(text.map_holes(|hole| match hole {
         Hole::ANONYMOUS => HoleKind::Other.hole(path),
+        // Alone, the name of an operand would look like the whole value.
+        _ if hole.is_computed() && is_hole(&text) => HoleKind::Other.hole(path),
         // Instances that look the same are only shown once.
         _ => HoleKind::Other.hole(&hole.name()),
     }))

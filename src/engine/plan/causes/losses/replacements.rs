@@ -18,10 +18,10 @@ use gantrycd_identity::replacement::{
     ArgumentChange, ArgumentTrait, ComparedArgument, ReplacementTable,
 };
 use gantrycd_identity::{Address, InstanceKey, Mode, PlacementPart, ProviderRules, ResourceType};
-use gantrycd_language::eval::{HoleKind, PartialText, has_holes};
+use gantrycd_language::eval::{PartialText, has_holes};
 
 use super::Comparison;
-use crate::causes::argument_digests::Digester;
+use crate::causes::argument_digests::{Digester, WrittenText};
 use crate::evaluation::{BlockInstance, Evaluation, PlannedObject};
 use crate::model::TRIGGER;
 
@@ -122,6 +122,7 @@ impl<'a> Comparison<'a> {
         ) else {
             return false;
         };
+        let Versions { old, new } = WrittenText::align(Versions { old, new }, &self.after);
         if is_name(resource_type, path) {
             let [old, new] = [old, new].map(|it| PartialText::from(it.trim_start_matches('/')));
             return old.certainly_differs(&new);
@@ -228,13 +229,10 @@ fn is_name(resource_type: &str, path: &str) -> bool {
 
 /// Spells out a string. A name that the provider generates from an argument such as `name_prefix`
 /// ends with a hole.
-fn spell(digester: &Digester, block: &BlockInstance, path: &str) -> Option<PartialText> {
-    let generated = || {
-        let mut name = digester.spell(block, &format!("{path}_prefix"))?;
-        name.push(&HoleKind::Other.hole(path));
-        Some(name)
-    };
-    digester.spell(block, path).or_else(generated)
+fn spell(digester: &Digester, block: &BlockInstance, path: &str) -> Option<WrittenText> {
+    let generated =
+        || Some(WrittenText::new(digester, block, &format!("{path}_prefix"))?.with_suffix());
+    WrittenText::new(digester, block, path).or_else(generated)
 }
 
 /// Returns the managed resource whose ID is the whole value of an argument.
