@@ -18,6 +18,7 @@ use std::time::{Duration, Instant};
 
 use futures::{FutureExt as _, SinkExt as _, StreamExt as _};
 use gantrycd_inputs::state::LostRows;
+use gantrycd_language::eval::has_holes;
 use gantrycd_plan::Redaction;
 use serde::{Deserialize as _, Serialize};
 use serde_json::Value;
@@ -317,16 +318,23 @@ impl<W: AsyncWrite + Unpin> MessageWriter<W> {
     }
 
     async fn send(&mut self, message: &impl Serialize) -> io::Result<()> {
-        let redactions = self.analysis.view.borrow().redactions.clone();
-        let body = if self.uri_normalizer.is_empty() && redactions.is_empty() {
-            serde_json::to_vec(message)?
-        } else {
-            let mut message = serde_json::to_value(message)?;
-            self.uri_normalizer.restore_uris(&mut message);
-            for redaction in &redactions {
-                hide_sensitive_ids(&mut message, redaction);
+        let mut redactions = self.analysis.view.borrow().redactions.clone();
+        let is_plain = self.uri_normalizer.is_empty() && redactions.is_empty();
+        let plain = is_plain
+            .then(|| serde_json::to_string(message))
+            .transpose()?;
+        let body = match plain.filter(|it| !has_holes(it)) {
+            Some(body) => body.into_bytes(),
+            None => {
+                let mut message = serde_json::to_value(message)?;
+                self.uri_normalizer.restore_uris(&mut message);
+                // Holes have to be spelled out even if there is nothing to hide.
+                redactions.resize_with(redactions.len().max(1), Redaction::default);
+                for redaction in &redactions {
+                    hide_sensitive_ids(&mut message, redaction);
+                }
+                serde_json::to_vec(&message)?
             }
-            serde_json::to_vec(&message)?
         };
         let mut framed = format!("Content-Length: {}\r\n\r\n", body.len()).into_bytes();
         framed.extend(body);

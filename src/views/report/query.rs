@@ -11,9 +11,11 @@ use gantrycd_analysis::{ModuleNodeRef, Snapshot};
 use gantrycd_base::files::canonical_path;
 use gantrycd_base::text::{Encoding, Position, Span, describe_resource, quote};
 use gantrycd_claims::RowRef;
+use gantrycd_identity::partial_id::show_holes;
 use gantrycd_identity::{Address, Identity, ModulePath, Realm, normalize_azure_id};
 use gantrycd_inputs::config::{BlockHeader, BlockRef, ConfigFile, MoveEndpoint};
 use gantrycd_inputs::project::{NodeId, StackId, normalize};
+use gantrycd_language::eval::has_holes;
 use gantrycd_plan::Stack;
 
 use super::suggestions::{find_nearest, not_found_message};
@@ -283,6 +285,7 @@ impl<'a> ResourceQuery<'a> {
         let azure_id = normalize_azure_id(self.text).ok();
         let is_wanted = |identity: &Identity| {
             *identity.id == *self.text
+                || has_holes(&identity.id) && show_holes(identity.id.to_string()) == *self.text
                 || azure_id.as_ref() == Some(&identity.id)
                 || with_realm.as_ref().is_some_and(|(id, realm)| {
                     *identity.id == **id && identity.realm.as_ref() == Some(realm)

@@ -3,6 +3,7 @@
 //! or a *label*, an arbitrary name such as `prod`. These tests cover the scopes that `gantrycd-ls
 //! init` writes, the `--scope` option, and the `unknown-scope` note.
 
+use gantrycd_language::eval::has_holes;
 use gantrycd_support::example::Example;
 use indoc::{formatdoc, indoc};
 
@@ -318,10 +319,19 @@ fn findings_never_show_the_internal_placeholder_for_an_unknown_account_id() {
         workspace.write(&format!("{name}/topic.tf"), topic);
     }
     workspace.write("gantrycd.hcl", "scopes = { aws = \"live/a\" }\n");
-    // Internally, a label appears in an ID as `‹label›`.
     let out = check(&workspace, &[]).out;
     assert!(
         out.contains("uploads` (`aws_iam_policy`") && !out.contains('‹'),
         "{out}"
     );
+    // Where an ID is shown in full, the label stands for the account, and the ID can be looked up.
+    let id = "arn:aws:iam::‹live%2Fa›:policy/uploads";
+    for arguments in [
+        &["explain", "a/aws_iam_policy.p"][..],
+        &["explain", id],
+        &["graph", "--format=json"],
+    ] {
+        let out = run(workspace.root(), arguments).out;
+        assert!(out.contains(id) && !has_holes(&out), "{arguments:?}: {out}");
+    }
 }

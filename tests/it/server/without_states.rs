@@ -344,6 +344,40 @@ fn hover_hides_secrets_and_policy_documents() {
 }
 
 #[test]
+fn hover_shows_holes_by_name_but_not_the_text_of_a_partly_known_secret() {
+    let clone = fresh_clone();
+    clone.write("gantrycd.hcl", "scopes = { aws = \"prod\" }\n");
+    let mut editor = TestEditor::start(clone.root());
+    let definitions = indoc! {r#"
+        variable "env" {}
+        variable "customer" { sensitive = true }
+        locals {
+          database = { password = "plumtree${var.customer}" }
+          short    = substr("jobs-${var.env}", 0, 8)
+        }
+    "#};
+    for (name, expected) in [
+        (r#""jobs""#, ":‹prod›:jobs`"),
+        (r#"substr("jobs-${var.env}", 0, 8)"#, ":<name>`"),
+        ("local.short", ":<local.short>`"),
+        (
+            r#"format("jobs-%s", var.customer)"#,
+            ":jobs-<var.customer>`",
+        ),
+        (r#"sensitive("plumtree${var.customer}")"#, ":<name>`"),
+        (r#"join("-", values(local.database))"#, ":<name>`"),
+    ] {
+        let queue = format!("resource \"aws_sqs_queue\" \"q\" {{\n  name = {name}\n}}\n");
+        editor.open_with("live/b/main.tf", &(queue + definitions));
+        let (text, _) = editor.hover_at("live/b/main.tf", IN_HEADER).unwrap();
+        assert!(
+            text.contains(expected) && !text.contains("plumtree"),
+            "{name}: {text}"
+        );
+    }
+}
+
+#[test]
 fn hover_in_a_shared_module_mentions_the_unknown_account_once() {
     let clone = fresh_clone();
     clone.write("m/main.tf", QUEUE);

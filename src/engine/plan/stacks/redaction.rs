@@ -18,6 +18,7 @@ use std::collections::BTreeSet;
 use aho_corasick::{AhoCorasick, MatchKind};
 use arcstr::ArcStr;
 use gantrycd_base::text::escape_control_characters;
+use gantrycd_identity::partial_id::show_holes;
 use gantrycd_identity::{IdOrigin, SENSITIVE};
 use gantrycd_inputs::project::StackInput;
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
@@ -142,7 +143,7 @@ impl Stacks {
 
 /// Finds and replaces sensitive IDs in output. Holds `None` if there is nothing to redact. Cheap to
 /// clone.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct Redaction(Option<AhoCorasick>);
 
 impl Redaction {
@@ -167,10 +168,10 @@ impl Redaction {
         self.0.as_ref().is_some_and(|finder| finder.is_match(text))
     }
 
-    /// Replaces each sensitive ID in `text` with a placeholder.
+    /// Replaces each sensitive ID in `text` with a placeholder, and spells out the holes in the others.
     pub fn apply(&self, text: String) -> String {
         let Some(finder) = &self.0 else {
-            return text;
+            return show_holes(text);
         };
         let mut shown = String::new();
         let mut rest = &*text;
@@ -178,7 +179,7 @@ impl Redaction {
             shown.extend([&rest[..found.start()], SENSITIVE]);
             rest = skip_rest_of_id(&rest[found.end()..]);
         }
-        shown + rest
+        show_holes(shown + rest)
     }
 }
 
@@ -230,6 +231,7 @@ fn ids_of_stack(stack: &Stack) -> impl Iterator<Item = Cow<'_, str>> {
 fn spellings(id: &str) -> impl Iterator<Item = String> + use<> {
     let in_messages = [
         id.to_owned(),
+        show_holes(id.to_owned()),
         utf8_percent_encode(id, ENCODED_IN_IDS).to_string(),
         escape_control_characters(id).to_string(),
         unquote(&format!("{id:?}")),
