@@ -3,8 +3,8 @@
 //!
 //! For these providers, the endpoint is the *scope*, like an account in AWS: two resources with the
 //! same name only conflict if they use the same endpoint. An endpoint is represented as the ID of a
-//! cloud object, a public address without its scheme, or a placeholder for a user-chosen label,
-//! such as `‹prod›`. No string can be more than one of these.
+//! cloud object, a public address without its scheme, or a hole for a user-chosen label,
+//! such as `<prod>`. No string can be more than one of these.
 
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -62,7 +62,7 @@ impl EndpointSource {
     }
 
     /// Converts an endpoint back to a value for the `scopes` setting. Returns `None` if it contains
-    /// a placeholder, or if no value would produce it.
+    /// a hole, or if no value would produce it.
     pub fn to_setting(&self, scope: &str) -> Option<String> {
         let mut values = [scope.to_owned(), format!("https://{scope}")].into_iter();
         values.find(|it| !has_holes(it) && self.declared_scope(it) == scope)

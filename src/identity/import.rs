@@ -266,7 +266,7 @@ impl ResourceType {
                 return Err(ImportRefusal::Sensitive);
             }
             // For a stack without state, `--since` substitutes assumed resource instances, whose
-            // values can contain placeholders.
+            // values can contain holes.
             if has_holes(text) {
                 return Err(ImportRefusal::NotStored);
             }

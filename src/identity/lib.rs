@@ -28,7 +28,7 @@
 //! - `replacement` knows which arguments force replacement, and compares them with the state.
 //! - `deletion` covers objects that survive when their resource is destroyed.
 //! - `endpoint` distinguishes a real cloud from an emulator.
-//! - `placeholder` represents the unknown parts of an ID, such as an account known only by a label.
+//! - `partial_id` reads an ID with unknown parts, such as an account known only by a label.
 //! - `shown_id` writes an ID with its unknown parts named, for hovers. `shown_key` does the same
 //!   for the key of a resource that has no ID.
 //! - `import` builds the ID for an `import` block.

@@ -586,7 +586,7 @@ impl ResourceType {
         );
         for (name, template) in &self.from_id {
             let values = template.evaluate(&|_| known(Some(id)), normalize);
-            // A value with a placeholder would seem to differ from the same value written out.
+            // A value with a hole would seem to differ from the same value written out.
             if let [Some(value)] = &values[..]
                 && (value == id || !has_holes(value))
             {

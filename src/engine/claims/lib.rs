@@ -7,7 +7,7 @@
 //! for example by both setting a bucket's only policy.
 //!
 //! [`StackFacts`] summarizes one planned stack. [`ClaimIndex`] joins the facts of all stacks by
-//! object, by overlap key and by state, and `update_index` keeps it current. [`harm()`] decides how
+//! the keys that they provide and use, and `update_index` keeps it current. [`harm()`] decides how
 //! one stack's change affects another stack's use of the object, and queries on the index report
 //! such effects as [`Conflict`]s.
 //!

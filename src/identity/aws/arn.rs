@@ -17,7 +17,7 @@ pub struct Arn<'a> {
     pub(crate) service: &'a str,
     /// The region, which may be empty.
     pub(crate) region: &'a str,
-    /// A twelve-digit account ID, or a placeholder for an unknown one. Empty only if the ARN is
+    /// A twelve-digit account ID, or a hole for an unknown one. Empty only if the ARN is
     /// unique without an account.
     pub account: &'a str,
     /// The rest of the ARN, which is never empty and may contain `:` and `/`.

@@ -96,7 +96,7 @@ fn read_region(text: &str) -> Option<&str> {
     is_region.then(|| &text[..area.len() + 1 + part.len()])
 }
 
-/// Whether `name` could be a bucket name, or contains one of our placeholders for an unknown part.
+/// Whether `name` could be a bucket name, or contains a hole.
 /// Google rejects other names, such as a template's unfilled variables.
 fn is_bucket_name(name: &str) -> bool {
     let is_allowed = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-' | b'_' | b'.');

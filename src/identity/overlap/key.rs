@@ -359,8 +359,8 @@ fn hash_value(text: &str) -> String {
     hashed
 }
 
-/// Normalizes one value of a list entry, treating a placeholder for a data source lookup as
-/// unknown. A list removes the entries that differ from its own, and a placeholder can't prove a
+/// Normalizes one value of a list entry, treating a hole for a data source lookup as
+/// unknown. A list removes the entries that differ from its own, and a hole can't prove a
 /// difference.
 fn entry_value<'a>(text: Cow<'a, str>, forms: &[NormalForm]) -> KeyValues<'a> {
     if has_hole_of(HoleKind::Lookup, &text) {

@@ -272,7 +272,7 @@ fn find_missing_block(
 }
 
 /// Whether the stack's state address is known and the state there may be empty. If the address is
-/// unknown or contains a placeholder, the stack may still be writing to the old state.
+/// unknown or contains a hole, the stack may still be writing to the old state.
 fn may_lack_state(stack: &StackInput) -> bool {
     stack.find_state_address().is_some()
         && !stack.is_template()

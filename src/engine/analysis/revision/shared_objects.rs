@@ -60,7 +60,7 @@ impl OlderSnapshot {
             .find(|(_, old)| old.address == *snapshot.address(row))?;
         let has_subject = match subject {
             // An imported ID contains the real account ID, whereas an ID predicted for a new
-            // resource may contain a placeholder for the scope's label.
+            // resource may contain a hole for the scope's label.
             ConflictSubject::Duplicate(object) => {
                 may_be_same_id(&object.id, &old.planned_claim()?.id)
             }
@@ -73,7 +73,7 @@ impl OlderSnapshot {
     }
 }
 
-/// Whether two IDs are equal, except for segments where `new` has a placeholder.
+/// Whether two IDs are equal, except for segments where `new` has a hole.
 fn may_be_same_id(new: &str, old: &str) -> bool {
     let new = new.split([':', '/']).collect::<Vec<_>>();
     let old = old.split([':', '/']).collect::<Vec<_>>();

@@ -35,7 +35,7 @@ const MAX_CANDIDATES: usize = 4;
 pub enum OtherScope<'a> {
     /// The scope is unknown too. Holds the entry in the `scopes` setting that would supply it.
     Unknown(&'a ScopeKey),
-    /// The scope's ID, or the placeholder for its label.
+    /// The scope's ID, or the hole for its label.
     Known(&'a str),
 }
 

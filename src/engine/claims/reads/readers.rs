@@ -248,7 +248,7 @@ impl StackFacts {
             return wanted.place.follows(name.place, successor.place);
         }
         // A different ID doesn't always rule out a match: a role is found by name under any path,
-        // and a placeholder may stand for the old account.
+        // and a hole may stand for the old account.
         let mut arguments = ResourceType::find(&successor.resource_type).used_arguments();
         other_ids.is_none_or(|(_, new)| arguments.any(|name| name == "path") || has_holes(&new.id))
     }

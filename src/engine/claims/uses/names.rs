@@ -538,7 +538,7 @@ fn find_confidence(
     let Some(target_types) = used.mention.target_types else {
         return match (guesses, place) {
             ([None, None], _) => Some(Confidence::Proven),
-            // The guess replaced the account in the ID with a placeholder, so the ID also matches
+            // The guess replaced the account in the ID with a hole, so the ID also matches
             // in unrelated accounts.
             ([_, Some(_)], PlaceMatch::Apart) if name.place.scope.is_some() => None,
             _ => possible(Ambiguity::UnknownValues),

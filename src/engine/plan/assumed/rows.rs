@@ -204,7 +204,7 @@ fn assume_row(
     if !evaluations.is_certainly_created(address) {
         return None;
     }
-    // A placeholder for an unknown account. It's unique to this stack, so an ID that contains it
+    // A hole for an unknown account. It's unique to this stack, so an ID that contains it
     // can't match an ID from another stack.
     let own_scope = HoleKind::Label.hole(&format!("scope-of-{}", evaluations.stack.name));
     let with_id = predict_attributes(evaluations, address).or_else(|| {

@@ -27,7 +27,7 @@ pub(crate) trait PlannedObject {
 
     fn placement(&self, part: PlacementPart) -> Option<Arc<str>>;
 
-    /// Returns a placeholder such as `‹prod›` if the user has assigned a label to the object's
+    /// Returns a hole such as `<prod>` if the user has assigned a label to the object's
     /// scope. Predicted IDs use it when the account is unknown.
     fn label(&self) -> Option<Arc<str>>;
 

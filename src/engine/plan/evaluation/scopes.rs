@@ -10,7 +10,7 @@
 //!
 //! Terraform code often leaves the scope to the credentials in the environment, which we can't see.
 //! The user can then supply its ID, or a label such as `prod`. With a label, a predicted ARN
-//! contains the placeholder `‹prod›` instead of the account ID.
+//! contains the hole `<prod>` instead of the account ID.
 //!
 //! The provider block and the state take precedence over the setting. Labels only appear in
 //! predicted IDs and comparison keys, and expressions can't read them.
@@ -124,10 +124,10 @@ impl Evaluation<'_> {
         })
     }
 
-    /// Returns the placeholder, such as `‹prod›`, for a provider configuration's scope label.
+    /// Returns the hole, such as `<prod>`, for a provider configuration's scope label.
     ///
     /// Returns `None` if an instance of `resource_type` in the state records a real scope. IDs
-    /// predicted with the placeholder would differ from the recorded ones, making a moved object
+    /// predicted with the hole would differ from the recorded ones, making a moved object
     /// look lost.
     pub(crate) fn label(&self, provider: &PlacedProvider, resource_type: &str) -> Option<Arc<str>> {
         if provider.endpoint.is_some() {

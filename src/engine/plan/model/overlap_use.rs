@@ -55,7 +55,7 @@ pub struct UseDetails {
     /// Set if this is a slot whose key includes a scope (such as an account), or if the key
     /// includes a user-defined scope label.
     pub scope: Option<KeyScope>,
-    /// Whether the key contains a placeholder for a data source's result. Keys derived from state
+    /// Whether the key contains a hole for a data source's result. Keys derived from state
     /// alone never do.
     pub has_lookup: bool,
     /// Whether this is a slot's alternative key, which lets a new resource match an existing one
@@ -115,7 +115,7 @@ impl OverlapUse {
         self.scope().is_some_and(|it| has_holes(&it.scope))
     }
 
-    /// Whether the key contains a placeholder for a data source's result.
+    /// Whether the key contains a hole for a data source's result.
     pub(crate) fn has_lookup(&self) -> bool {
         self.details.as_ref().is_some_and(|it| it.has_lookup)
     }

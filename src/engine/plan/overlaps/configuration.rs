@@ -42,7 +42,7 @@ pub(crate) struct StackConfiguration<'a> {
     /// The evaluations with and without variable defaults, extended to resolve references to
     /// objects.
     resolving: OnceCell<[Evaluation<'a>; 2]>,
-    /// An evaluation in which each data source without a predictable ID returns a placeholder
+    /// An evaluation in which each data source without a predictable ID returns a hole
     /// derived from its query.
     questioning: OnceCell<Evaluation<'a>>,
     /// The evaluations that track cluster and server addresses, one pair for each `AddressTime`.
@@ -117,7 +117,7 @@ impl<'a> StackConfiguration<'a> {
     }
 
     /// Evaluates an argument without using variable defaults, resolving its references to objects.
-    /// Returns `None` if the result contains a placeholder, which can't match anything in the
+    /// Returns `None` if the result contains a hole, which can't match anything in the
     /// state.
     pub(super) fn resolved_argument<'v>(
         &self,
@@ -267,8 +267,8 @@ impl<'a> StackConfiguration<'a> {
         objects
     }
 
-    /// Evaluates an argument that depends on a data source, substituting a placeholder derived from
-    /// the data source's query for its result. Returns `None` if no such placeholder appears in the
+    /// Evaluates an argument that depends on a data source, substituting a hole derived from
+    /// the data source's query for its result. Returns `None` if no such hole appears in the
     /// value.
     pub(super) fn argument_with_lookup_holes<'v>(
         &self,

@@ -89,7 +89,7 @@ struct RowReader<'a, 'c> {
     configuration: Option<&'a StackConfiguration<'c>>,
     row: &'a OverlapRow<'a>,
     provider: &'static ProviderRules,
-    /// Whether a placeholder for a data source result was needed. See [`UseDetails::has_lookup`].
+    /// Whether a hole for a data source result was needed. See [`UseDetails::has_lookup`].
     has_lookup: Cell<bool>,
     /// The names of the arguments that make up the ID in the state.
     id_arguments: OnceCell<SmallVec<&'static str, 4>>,
@@ -217,7 +217,7 @@ impl<'a> RowReader<'a, '_> {
         })
     }
 
-    /// Returns a placeholder for the endpoint's label, if the user set one. The placeholder keeps
+    /// Returns a hole for the endpoint's label, if the user set one. The hole keeps
     /// the key local to this repository, even if the label could also be an owner's name.
     fn declared_label(&self) -> Option<String> {
         self.provider.endpoint()?;

@@ -25,16 +25,13 @@ use gantrycd_identity::{
     Address, IdSource, PlacementPart, ProviderRules, RecordedName, ResourceType, RowAttributes,
     StateRow,
 };
-use gantrycd_language::eval::{Type, Value, ValueData};
+use gantrycd_language::eval::{Hole, Type, Value, ValueData};
 
 use crate::evaluation::{Evaluation, Evaluations};
 
 use super::Planner;
 use super::ids::{IdChange, NameProof, compare_id};
 use super::import_risks::find_import_risks;
-
-/// A placeholder for an unknown account or region, used when only the names in an ID are compared.
-const ANY_PLACEMENT: &str = "any";
 
 /// The evaluated `id` or `identity` argument of an `import` block.
 pub(super) struct ImportedObject {
@@ -182,7 +179,7 @@ impl Planner<'_> {
             .is_empty()
         {
             let (argument, name) = object.name(address)?;
-            row.attributes = object.expand(self.evaluation, address, Some(ANY_PLACEMENT))?;
+            row.attributes = object.expand(self.evaluation, address, Some(Hole::SCOPE.as_str()))?;
             row.attributes.others.insert(argument, name);
             // Check against the type's import ID template that the ID really is the name.
             if row.compared_import_id()? != name {

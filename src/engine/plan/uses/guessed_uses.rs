@@ -83,7 +83,7 @@ fn keep_inputs(value: Value) -> Value {
 }
 
 fn to_any_account(value: Value) -> Value {
-    match value.as_text().and_then(|text| replace_accounts(text)) {
+    match value.as_text().and_then(replace_accounts) {
         Some(text) => Value::text(&text).with_marks(value.marks),
         None => value,
     }

@@ -305,7 +305,7 @@ impl MoveSearch<'_, '_, '_> {
     }
 }
 
-/// Returns the slots and parents of a resource instance whose keys contain no placeholder.
+/// Returns the slots and parents of a resource instance whose keys contain no hole.
 fn known_keys(stack: &Stack, row: RowId) -> impl Iterator<Item = &OverlapUse> {
     overlap_uses_of_row(&stack.overlap_uses, row)
         .iter()

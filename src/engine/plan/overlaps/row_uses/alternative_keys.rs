@@ -82,7 +82,7 @@ impl<'a> RowReader<'a, '_> {
         })
     }
 
-    /// Returns an input's value with a placeholder for its sensitive ID or, if `asks` is set, for
+    /// Returns an input's value with a hole for its sensitive ID or, if `asks` is set, for
     /// the data source result it contains. Returns `None` if neither applies.
     fn find_hole(&self, input: KeyInput, asks: bool) -> Option<KeyValues<'a>> {
         let KeyInput::Attribute(path) = input else {
