@@ -25,7 +25,7 @@
 use gantrycd_identity::mention::{Guess, PlainName, TargetTypes, replace_accounts};
 use gantrycd_identity::search::{FILTER_BLOCK, NAME_TAG, SearchType, TAG_FILTER, TextHash};
 use gantrycd_identity::{Address, IdHash, Mention, MentionKind};
-use gantrycd_language::eval::{Hole, Value};
+use gantrycd_language::eval::{Hole, PartialText, Value};
 
 use super::found_ids::fill_holes;
 use crate::evaluation::{BlockInstance, Evaluation, Evaluations, Guesses};
@@ -52,7 +52,7 @@ pub(super) fn find_guessed_mentions(
     }
     for (guess, evaluation) in guesses.iter() {
         let mut value = evaluate(evaluation);
-        if guess == Guess::EqualInputs && !value.is_wholly_known() {
+        if guess == Guess::EqualInputs && has_unknown_text_with_inputs(&value) {
             value = value.map_all(&mut keep_inputs);
         }
         let mut mentions = find(&value);
@@ -69,6 +69,13 @@ pub(super) fn find_guessed_mentions(
         }
     }
     guessed
+}
+
+fn has_unknown_text_with_inputs(value: &Value) -> bool {
+    let has_inputs = |text: &PartialText| text.holes().any(Hole::is_input);
+    !value.is_wholly_known()
+        && (value.known_parts().is_some_and(has_inputs)
+            || value.children().any(has_unknown_text_with_inputs))
 }
 
 /// Turns a partly known string, such as a JSON document, into one in which only the inputs remain
