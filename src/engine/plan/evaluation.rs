@@ -102,6 +102,7 @@ pub(super) use config_reader::StackConfigReader;
 pub(super) use defaults::{Evaluated, Evaluations};
 pub(crate) use definitions::{ModuleSymbol, named_symbol};
 pub(super) use guesses::Guesses;
+pub(super) use holes::split_reference;
 pub(super) use ignored_removals::is_ignored_removal;
 pub use inspection::{InspectedExpression, InspectedValue};
 pub(super) use instance_lists::Instance;

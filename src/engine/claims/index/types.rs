@@ -1,6 +1,6 @@
 //! Finds the stacks that have resources or data sources of a type, without evaluating any of them.
 //!
-//! A block also counts as the type that a lookup finds it as: `data "aws_subnets"` uses `aws_subnet`,
+//! A block is also listed under the type that its lookup finds, or that it is found as: `data "aws_subnets"` uses `aws_subnet`,
 //! and `aws_default_vpc` provides `aws_vpc`.
 
 use std::collections::BTreeSet;

@@ -48,7 +48,7 @@ pub(super) fn name_hole(
     is_secret: bool,
 ) -> Option<String> {
     let (evaluation, source) = (scope.evaluation, scope.file.source());
-    let is_input = match split_path(expression)[..] {
+    let is_input = match split_reference(expression)[..] {
         ["var", ..] => scope.instance == InstanceId::ROOT,
         ["terraform" | "tofu", "workspace"] => true,
         _ => false,
@@ -104,7 +104,7 @@ fn find_reference(expression: &Expression) -> Option<&Expression> {
 }
 
 /// Splits `a.b.c` into its names. Any other kind of expression has none.
-fn split_path(mut expression: &Expression) -> SmallVec<&str, 4> {
+pub(crate) fn split_reference(mut expression: &Expression) -> SmallVec<&str, 4> {
     let mut names = SmallVec::new();
     while let ExpressionKind::Attribute(source, name) = &expression.kind {
         names.push(&*name.text);

@@ -64,7 +64,8 @@ fn deleting_a_topic_only_breaks_a_lookup_that_builds_the_same_name() {
     }
 }
 
-/// Returns a table called `name`, with a local and a resource that the name can refer to.
+/// Returns a table called `name`, with a local and a resource that the name can refer to. A log group
+/// is named after the table.
 fn table(name: &str, parts: &str, keeper: &str) -> String {
     formatdoc! {r#"
         {VARIABLES}
@@ -74,6 +75,7 @@ fn table(name: &str, parts: &str, keeper: &str) -> String {
           name     = {name}
           hash_key = "id"
         }}
+        resource "aws_cloudwatch_log_group" "orders" {{ name = aws_dynamodb_table.orders.name }}
     "#}
 }
 
@@ -112,10 +114,10 @@ fn partly_unknown_name_is_only_renamed_if_its_holes_keep_their_values() {
         let repository = Repository::new(&[("a", &old)]);
         repository.write("a/main.tf", &new);
         let report = repository.run("check --since HEAD --details").out;
-        let is_listed = report.contains("may replace `aws_dynamodb_table.orders`");
+        let is_listed = report.contains("may replace `aws_");
         let findings = repository.findings("--since=HEAD");
         match outcome {
-            Outcome::Loss => assert_eq!(findings, ["warning data-loss a"], "{new}"),
+            Outcome::Loss => assert_eq!(findings, ["warning data-loss a"; 2], "{new}"),
             Outcome::Listed | Outcome::Unchanged => assert_eq!(findings, NOTHING, "{new}"),
         }
         assert_eq!(

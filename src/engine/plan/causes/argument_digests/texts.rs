@@ -11,13 +11,16 @@ use std::collections::BTreeSet;
 use std::iter::successors;
 
 use gantrycd_base::versions::Versions;
+use gantrycd_identity::Mode;
+use gantrycd_identity::naming::is_name_argument;
+use gantrycd_inputs::config::Argument;
 use gantrycd_language::eval::{Hole, HoleKind, PartialText, builds_text};
 use gantrycd_language::syntax::{Expression, ExpressionKind};
 
 use super::{Context, Digester};
-use crate::evaluation::{BlockInstance, EvaluationScope};
+use crate::evaluation::{BlockInstance, EvaluationScope, Repetition, is_repeated, split_reference};
 
-/// How many variables and locals to follow for one argument, which also ends a cycle among them.
+/// How many definitions to follow for one argument, which also ends a cycle among them.
 const MAX_DEFINITIONS: usize = 32;
 
 /// A string argument in one revision.
@@ -112,6 +115,20 @@ impl SourceSearch<'_, '_> {
             self.definitions_left -= 1;
             return self.add(&definition.scope(), &definition.argument.value);
         }
+        if let Some(name) = find_name_argument(scope, expression)
+            && self.definitions_left > 0
+        {
+            self.definitions_left -= 1;
+            let scope = EvaluationScope {
+                repetition: &Repetition::Single,
+                file: name.file,
+                loop_variables: &[],
+                ..*scope
+            };
+            if !evaluation.evaluate_in(&scope, &name.value).is_known() {
+                return self.add(&scope, &name.value);
+            }
+        }
         // An expression that isn't in the block's own module was passed by the call of its module.
         let mut callers = successors(Some(self.block.clone()), |it| {
             evaluation.calling_block(it.module_instance)
@@ -124,6 +141,24 @@ impl SourceSearch<'_, '_> {
         self.found
             .insert(self.digester.digest_expression(context, expression, &[]));
     }
+}
+
+/// Returns the argument behind a reference such as `aws_iam_role.ci.name`, whose text the reference keeps.
+fn find_name_argument<'a>(
+    scope: &EvaluationScope<'a>,
+    reference: &Expression,
+) -> Option<Argument<'a>> {
+    let [resource_type, name, argument] = split_reference(reference)[..] else {
+        return None;
+    };
+    let evaluation = scope.evaluation;
+    let module = evaluation
+        .stack
+        .node_module(evaluation.module_node(scope.instance));
+    let block = module.resource(Mode::Managed, resource_type, name)?;
+    block
+        .attribute(argument)
+        .filter(|_| !is_repeated(block) && is_name_argument(resource_type, argument))
 }
 
 /// Whether two versions of a block have the same value for an argument, even if one of them builds it
