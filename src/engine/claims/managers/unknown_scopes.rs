@@ -75,7 +75,7 @@ impl<'a> UnscopedNames<'a> {
         let names = claims.all_facts().flat_map(list_names);
         let names: FxHashMap<_, _> = names.map(|(it, _)| (it.key, it)).collect();
         let users = names.into_par_iter().map(|(key, name)| {
-            let mut users = Vec::from_iter(list_users(claims, name).map(|(user, _)| user));
+            let mut users = Vec::from_iter(list_users(claims, name, None).map(|(user, _)| user));
             users.sort_unstable();
             (key, users)
         });
@@ -131,12 +131,9 @@ pub fn find_same_name<'a>(
     other: StackId,
 ) -> Option<&'a Address> {
     let names = claims.facts(stack).unscoped_names.iter();
-    let users = names
-        .filter(|it| it.address == *address)
-        .flat_map(|it| list_users(claims, it));
-    users
-        .filter(|(it, _)| it.stack == other)
-        .find_map(|(_, address)| address)
+    let names = names.filter(|it| it.address == *address);
+    let mut users = names.flat_map(|it| list_users(claims, it, Some(other)));
+    users.find_map(|(_, address)| address)
 }
 
 /// Lists the other stacks that would manage the object with this identity if their unknown scope
@@ -168,19 +165,25 @@ fn list_names(facts: &StackFacts) -> impl Iterator<Item = (&NewName, &ScopeKey)>
     names.filter_map(|it| Some((it, it.missing_scope.as_ref()?)))
 }
 
-/// Lists the resources that take `name` in some scope after their next apply. A slot in a known scope
-/// has no address.
+/// Lists the resources that take `name` in some scope after their next apply, in `only` one stack or in
+/// all. A slot in a known scope has no address.
 fn list_users<'a>(
     claims: &'a ClaimIndex,
     name: &'a NewName,
+    only: Option<StackId>,
 ) -> impl Iterator<Item = (NameUser<'a>, Option<&'a Address>)> {
     let table = &claims.keys[KeyKind::UniqueName];
+    let find = |key, is_reader| match only {
+        Some(stack) => table.of_stack(key, is_reader, stack),
+        None if is_reader => table.users(key),
+        None => table.providers(key),
+    };
     let to_user = |stack, scope| NameUser {
         is_unknown: matches!(scope, OtherScope::Unknown(_)),
         stack,
         scope,
     };
-    let unknown = table.users(name.key).iter().filter_map(move |entry| {
+    let unknown = find(name.key, true).iter().filter_map(move |entry| {
         let other = &claims.facts(entry.stack).unscoped_names[entry.row.index()];
         let scope = OtherScope::Unknown(other.missing_scope.as_ref()?);
         (!other.is_ignored).then(|| (to_user(entry.stack, scope), Some(&other.address)))
@@ -189,7 +192,7 @@ fn list_users<'a>(
         .id
         .as_deref()
         .map_or(name.key, |id| hash_key(last_name(id)));
-    let known = table.providers(key).iter().filter_map(move |entry| {
+    let known = find(key, false).iter().filter_map(move |entry| {
         let (scope, address) = find_scope(claims.facts(entry.stack), entry.row, name)?;
         Some((to_user(entry.stack, OtherScope::Known(scope)), address))
     });
