@@ -48,7 +48,7 @@ pub use evaluate::{constant, evaluate, evaluate_with_uncertainty, try_evaluate};
 pub use functions::json::{encode as encode_json, json_to_value, value_to_json};
 pub use hole::{Hole, HoleKind, Part, has_hole_of, has_holes, is_hole, list_holes, split_holes};
 pub use opaque::Traced;
-pub use partial_text::PartialText;
+pub use partial_text::{PartialText, may_match_glob};
 pub use scope::{ResolvedReference, Scope};
 pub use types::Type;
 pub use unknown_calls::builds_text;

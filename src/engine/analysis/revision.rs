@@ -382,8 +382,7 @@ impl OlderSnapshot {
                     ) && matches!(after.change.action, Action::Keep | Action::Update))
         };
         // A local state file moves along with its directory.
-        let mut successors = self.revision.successors.values();
-        let is_moved = !has_configuration(old) && successors.any(|it| *it == Some(row.stack));
+        let is_moved = !has_configuration(old) && self.revision.predecessor(row.stack).is_some();
         self.diff.stacks.contains(&row.stack)
             && !is_moved
             && old.has_same_state(new)

@@ -57,6 +57,7 @@ pub fn update_index(
     shared.extend(search_keys(claims));
     let ids: BTreeSet<_> = stacks.iter().map(|(stack, _)| *stack).collect();
     shared.extend(objects_of_new_reads(claims, &ids));
+    shared.extend(loss_keys_of(claims, ids.iter().copied()));
     for (stack, new) in stacks {
         claims.searched_stacks.forget_rows(stack, new.is_none());
         let old = claims.stacks.get(&stack).cloned();
@@ -64,7 +65,6 @@ pub fn update_index(
         // them.
         let watched = claims.watched_objects.get(&stack).into_iter().flatten();
         shared.extend(watched.cloned().map(SharedKey::Object));
-        shared.extend(loss_keys_of(claims, stack));
         let is_changed = old != new;
         for facts in old.iter().chain(new.iter().filter(|_| is_changed)) {
             has_possible_reads |= !facts.possible_reads.is_empty();
@@ -131,11 +131,7 @@ fn apply_changes(
     if changes.len() == claims.stacks.len() {
         shared.extend(list_losses(claims).map(|(owner, _)| loss_key(claims, owner)));
     } else {
-        shared.extend(
-            changes
-                .iter()
-                .flat_map(|change| loss_keys_of(claims, change.stack)),
-        );
+        shared.extend(loss_keys_of(claims, changes.iter().map(|it| it.stack)));
     }
 }
 

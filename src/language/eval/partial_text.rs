@@ -57,11 +57,6 @@ impl PartialText {
         Hole::ANONYMOUS.as_str().into()
     }
 
-    /// Parses a pattern in which `*` stands for any text. The inverse of [`Self::to_glob`].
-    pub fn from_glob(glob: &str) -> Self {
-        glob.replace('*', Hole::ANONYMOUS.as_str()).into()
-    }
-
     /// Appends `text`, or an anonymous hole if the result would be too long.
     pub fn push(&mut self, text: &str) {
         if self.len() + text.len() <= MAX_LENGTH {
@@ -141,7 +136,7 @@ impl PartialText {
     /// side contains non-ASCII characters.
     pub fn may_match(&self, text: &str) -> bool {
         // Unicode normalization can merge characters across the boundary of two parts.
-        !self.is_ascii_text() || !text.is_ascii() || self.find_parts(text).is_some()
+        !self.is_ascii_text() || !text.is_ascii() || self.has_parts(text)
     }
 
     /// Whether two strings might be equal if every hole could be anything. If both have holes, only
@@ -185,17 +180,38 @@ impl PartialText {
         self.texts().all(str::is_ascii)
     }
 
-    fn find_parts(&self, text: &str) -> Option<()> {
+    fn has_parts(&self, text: &str) -> bool {
         if let Some(whole) = self.as_whole_text() {
-            return (whole == text).then_some(());
+            return whole == text;
         }
         let (start, end) = (self.start(), self.end());
-        let mut rest = text.strip_prefix(start)?.strip_suffix(end)?;
-        for part in split_holes(&self[start.len()..self.len() - end.len()]) {
-            (_, rest) = rest.split_once(text_of(Some(part)))?;
-        }
-        Some(())
+        let middle = split_holes(&self[start.len()..self.len() - end.len()]);
+        find_parts(text, start, middle.map(|it| text_of(Some(it))), end).is_some()
     }
+}
+
+/// Like [`PartialText::may_match`], for a pattern in which `*` stands for any text.
+pub fn may_match_glob(glob: &str, text: &str) -> bool {
+    let mut parts = glob.split('*');
+    let has_parts = match (parts.next(), parts.next_back()) {
+        (Some(start), Some(end)) => find_parts(text, start, parts, end).is_some(),
+        _ => glob == text,
+    };
+    has_parts || !glob.is_ascii() || !text.is_ascii()
+}
+
+/// Succeeds if `text` has this start and end, with the `middle` parts in order between them.
+fn find_parts<'a>(
+    text: &str,
+    start: &str,
+    middle: impl Iterator<Item = &'a str>,
+    end: &str,
+) -> Option<()> {
+    let mut rest = text.strip_prefix(start)?.strip_suffix(end)?;
+    for part in middle {
+        (_, rest) = rest.split_once(part)?;
+    }
+    Some(())
 }
 
 fn text_of(part: Option<Part<'_>>) -> &str {
@@ -230,8 +246,8 @@ mod tests {
             ("*b*a*", "ab", false),
             ("e*", "é", true),
         ] {
-            let parsed = PartialText::from_glob(pattern);
-            assert_eq!(parsed.may_match(text), expected, "{pattern} {text}");
+            assert_eq!(parse(pattern).may_match(text), expected, "{pattern} {text}");
+            assert_eq!(may_match_glob(pattern, text), expected, "{pattern} {text}");
         }
     }
 
@@ -242,7 +258,9 @@ mod tests {
             0 => it.to_owned(),
             _ => HoleKind::Input.hole(it),
         });
-        PartialText::from_glob(&String::from_iter(parts))
+        String::from_iter(parts)
+            .replace('*', Hole::ANONYMOUS.as_str())
+            .into()
     }
 
     #[test]

@@ -50,6 +50,31 @@ pub const CHANGES: &[GrowingShape] = &[
         ("breaks-reader", |_| 0),
         |n| with_one_reader(n, r#"{ a = "x", b = "EDITED" }"#),
     ),
+    // No stack has state in the next three shapes.
+    shape(
+        "an output removed from every stack",
+        &[Usage::Since],
+        ("breaks-reader", |n| n - 1),
+        with_partly_known_states,
+    ),
+    shape(
+        "a queue renamed in a shared module",
+        &[Usage::Since],
+        ("breaks-reader", |n| n / 2),
+        with_shared_queue_module,
+    ),
+    // One-line blocks have no lines in common, so the whole file is a single hunk of the diff.
+    shape(
+        "blocks deleted in one hunk",
+        &[Usage::Since],
+        ("data-loss", |n| n),
+        |n| {
+            let block = |it| {
+                format!("resource \"aws_sqs_queue\" \"EDITED{it}\" {{ name = \"EDITED-{it}\" }}\n")
+            };
+            vec![remote_stack("a", &repeat(n, block))]
+        },
+    ),
     // Each bucket in the state of stack `a` has had its block moved to a new stack of its own. Both
     // ends of each move are reported.
     shape(
@@ -306,4 +331,46 @@ fn with_one_name_in_many_accounts(count: usize) -> Files {
         "#};
         (blocks.to_owned(), state(resources.into()))
     })
+}
+
+/// Generates stacks that each rename their output, and read that of the previous stack. The
+/// pipeline passes the bucket that holds their states.
+fn with_partly_known_states(count: usize) -> Files {
+    let stack = |it: usize| {
+        let previous = it.checked_sub(1).unwrap_or(count);
+        let code = formatdoc! {r#"
+            terraform {{
+              backend "s3" {{ key = "service{it}x" }}
+            }}
+            variable "bucket" {{}}
+            data "terraform_remote_state" "up" {{
+              backend = "s3"
+              config  = {{ bucket = var.bucket, key = "service{previous}x" }}
+            }}
+            resource "aws_sqs_queue" "q" {{
+              tags = {{ Up = data.terraform_remote_state.up.outputs.y }}
+            }}
+            output "EDITED" {{ value = aws_sqs_queue.q.arn }}
+        "#};
+        file(format!("s{it}/main.tf"), code)
+    };
+    (0..count).map(stack).collect()
+}
+
+/// Generates environments with two stacks each, whose accounts are unknown. One calls a module that
+/// renames its queue, and the other looks the queue up.
+fn with_shared_queue_module(count: usize) -> Files {
+    let environment = |it| {
+        let stacks = [
+            ("queues", r#"module "q" { source = "../../modules/q" }"#),
+            ("app", r#"data "aws_sqs_queue" "q" { name = "jobs-y" }"#),
+        ];
+        stacks.map(|(name, code)| {
+            let (path, text) = remote_stack(&format!("e{it}/{name}"), code);
+            (path, text.replace("allowed_account_ids", "# accounts"))
+        })
+    };
+    let queue = r#"resource "aws_sqs_queue" "q" { name = "jobs-EDITED" }"#;
+    let stacks = (0..count / 2).flat_map(environment);
+    stacks.chain([file("modules/q/main.tf", queue)]).collect()
 }

@@ -403,9 +403,8 @@ impl OlderSnapshot {
     /// Returns the base and current versions of the stack whose current ID is `id`, or `None` if
     /// the stack is new.
     pub(super) fn find_versions(&self, id: StackId) -> Option<Versions<&LazyStack>> {
-        let mut successors = self.revision.successors.iter();
         let old = if self.diff.stacks.contains(&id) {
-            *successors.find(|(_, new)| **new == Some(id))?.0
+            self.revision.predecessor(id)?
         } else {
             id
         };

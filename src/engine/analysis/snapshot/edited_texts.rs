@@ -4,7 +4,7 @@
 //! This lets a finding appear at the edit that caused it. A deleted `resource` block has no text
 //! left to attach a finding to, so we use the line where the block was.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::ops::Bound;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
@@ -30,21 +30,20 @@ pub(crate) struct EditedText {
     pub(super) old: Option<Arc<ConfigFile>>,
     new: Option<Arc<ConfigFile>>,
     hunks: OnceLock<Vec<Hunk>>,
-    deleted: OnceLock<Vec<DeletedBlock>>,
+    deleted: OnceLock<DeletedBlocks>,
 }
 
 /// A run of whole lines in the old text, and the lines that replaced it. Either side may be empty.
 struct Hunk {
     old: Span,
     new: Span,
+    /// See [`list_line_starts`].
+    lines: OnceLock<Versions<Vec<u32>>>,
 }
 
-/// A block whose header appears in the old text but not in the new one.
-struct DeletedBlock {
-    /// See [`list_header_tokens`].
-    words: Vec<Box<str>>,
-    header: Span,
-}
+/// The headers that appear in the old text but not in the new one, keyed by
+/// [their tokens](list_header_tokens).
+type DeletedBlocks = HashMap<Vec<Box<str>>, Span>;
 
 impl EditedTexts {
     pub(crate) fn insert(
@@ -100,23 +99,21 @@ impl EditedText {
         })
     }
 
-    fn deleted_blocks(&self) -> &[DeletedBlock] {
+    fn deleted_blocks(&self) -> &DeletedBlocks {
         self.deleted.get_or_init(|| {
             let Some(old) = &self.old else {
-                return Vec::new();
+                return DeletedBlocks::new();
             };
             let mut kept = HashSet::new();
             if let Some(new) = &self.new {
                 kept.extend(new.blocks().map(|block| list_header_tokens(new, &block)));
             }
-            let mut deleted = Vec::new();
+            let mut deleted = DeletedBlocks::new();
             for block in old.blocks() {
                 let words = list_header_tokens(old, &block);
                 if KEYWORDS.contains(&block.keyword) && !kept.contains(&words) {
-                    deleted.push(DeletedBlock {
-                        words: words.into_iter().map(Box::from).collect(),
-                        header: block.header,
-                    });
+                    let words = words.into_iter().map(Box::from).collect();
+                    deleted.entry(words).or_insert(block.header);
                 }
             }
             deleted
@@ -130,11 +127,8 @@ impl EditedText {
     /// Finds a deleted block by its keyword and labels, and returns the span of its header in the
     /// old text.
     fn find_deleted(&self, header: &[&str]) -> Option<Span> {
-        let has_header = |block: &&DeletedBlock| {
-            let words = block.words.iter().map(|word| &**word);
-            words.eq(header.iter().copied())
-        };
-        Some(self.deleted_blocks().iter().find(has_header)?.header)
+        let words = Vec::from_iter(header.iter().copied().map(Box::from));
+        self.deleted_blocks().get(&words).copied()
     }
 
     /// Returns the old text of a deleted block, without its header.
@@ -147,7 +141,9 @@ impl EditedText {
     /// Returns an empty span at the start of the line that is now where a deleted block was.
     pub(super) fn locate_deletion(&self, header: &[&str]) -> Option<Span> {
         let header = self.find_deleted(header)?;
-        let hunk = self.hunks().iter().find(|it| it.old.contains(header))?;
+        let hunks = self.hunks();
+        let hunk = hunks.get(hunks.partition_point(|it| it.old.end < header.end));
+        let hunk = hunk.filter(|it| it.old.contains(header))?;
         let Some(new) = &self.new else {
             return Some(Span::empty_at(0));
         };
@@ -237,32 +233,33 @@ impl Hunk {
         let Versions { old, new } = texts;
         let before = &old[self.old.range().start..offset as usize];
         // The diff may include the blank line above a block instead of the one below it.
-        if before.trim().is_empty() && new[self.new.range().start..].starts_with(before) {
+        if before.trim_start().is_empty() && new[self.new.range().start..].starts_with(before) {
             return self.new.start + before.len() as u32;
         }
-        // Don't count `allow` comments, so that adding one above the line doesn't move the finding
-        // it suppresses.
-        let is_counted =
-            |line: &str| !(line.trim_start().starts_with(['#', '/']) && line.contains(ALLOW));
-        let count_lines = |text: &str| {
-            text.split_inclusive('\n')
-                .filter(|line| is_counted(line))
-                .count()
-        };
-        let mut starts = Vec::new();
-        let mut start = self.new.start;
-        for line in new[self.new.range()].split_inclusive('\n') {
-            if is_counted(line) {
-                starts.push(start);
-            }
-            start += line.len() as u32;
-        }
-        if count_lines(&old[self.old.range()]) != starts.len() {
-            return self.new.start;
-        }
-        let position = count_lines(before.trim_end_matches([' ', '\t']));
-        starts.get(position).copied().unwrap_or(self.new.start)
+        let lines = self.lines.get_or_init(|| Versions {
+            old: list_line_starts(old, self.old),
+            new: list_line_starts(new, self.new),
+        });
+        let position = lines.old.partition_point(|start| *start <= offset);
+        let line = position.checked_sub(1).and_then(|it| lines.new.get(it));
+        *line
+            .filter(|_| lines.old.len() == lines.new.len())
+            .unwrap_or(&self.new.start)
     }
+}
+
+/// Lists where each of `lines` starts. `allow` comments are left out, so that adding one above a
+/// line doesn't move the finding that it suppresses.
+fn list_line_starts(text: &str, lines: Span) -> Vec<u32> {
+    let mut starts = Vec::new();
+    let mut start = lines.start;
+    for line in text[lines.range()].split_inclusive('\n') {
+        if !(line.trim_start().starts_with(['#', '/']) && line.contains(ALLOW)) {
+            starts.push(start);
+        }
+        start += line.len() as u32;
+    }
+    starts
 }
 
 /// Returns the keyword and labels that identify a block. `removed` and `moved` blocks have no
@@ -311,6 +308,7 @@ fn find_hunks(old: &str, new: &str) -> Vec<Hunk> {
             .map(|Versions { old, new }| Hunk {
                 old: Span::new(old_starts[old.start], old_starts[old.end]),
                 new: Span::new(new_starts[new.start], new_starts[new.end]),
+                lines: OnceLock::new(),
             });
     hunks.collect()
 }

@@ -70,6 +70,15 @@ impl Revision {
         self.successors.get(&older).copied().unwrap_or(Some(older))
     }
 
+    /// Returns the base revision's ID of a current stack that may have changed, or `None` if the
+    /// stack is new.
+    pub(crate) fn predecessor(&self, id: StackId) -> Option<StackId> {
+        // Most stacks keep their ID, so try that before searching.
+        let same = self.successors.get_key_value(&id);
+        let mut pairs = same.into_iter().chain(&self.successors);
+        Some(*pairs.find(|(_, new)| **new == Some(id))?.0)
+    }
+
     /// Returns the base version of a stack that the change deletes.
     pub fn find_deleted(&self, id: StackId) -> Option<&Arc<LazyStack>> {
         self.deleted.get(&id)
@@ -128,7 +137,7 @@ impl Revision {
 
     /// Whether the change adds a stack that isn't just an existing stack under a new name.
     pub fn is_new_stack(&self, stack: StackId) -> bool {
-        self.added_stacks.contains(&stack) && !self.successors.values().any(|it| *it == Some(stack))
+        self.added_stacks.contains(&stack) && self.predecessor(stack).is_none()
     }
 
     /// Whether the change points an existing stack at a different state.

@@ -98,27 +98,30 @@ pub fn is_linked_by_state(claims: &ClaimIndex, stack: StackId) -> bool {
         || ids.any(|id| rows_mentioning(claims, id).any(|(user, _)| user.stack != stack))
 }
 
-/// Returns the keys of the losses that are relevant to a stack: those it causes, and those of IDs,
-/// names or aliases that it may use.
-pub(crate) fn loss_keys_of(claims: &ClaimIndex, stack: StackId) -> BTreeSet<SharedKey> {
-    if claims.losing_stacks.is_empty() || !claims.has_stack(stack) {
-        return BTreeSet::new();
+/// Returns the keys of the losses that are relevant to `stacks`: those they cause, and those of IDs,
+/// names or aliases that they may use.
+pub(crate) fn loss_keys_of(
+    claims: &ClaimIndex,
+    stacks: impl Iterator<Item = StackId>,
+) -> BTreeSet<SharedKey> {
+    let mut keys = BTreeSet::new();
+    if claims.losing_stacks.is_empty() {
+        return keys;
     }
-    let facts = claims.facts(stack);
-    let mentions = facts.ids.mentions.iter().map(|used| used.mention.id);
-    // Include the stack's own names, since a mention may resolve to its object instead of a removed
-    // one.
-    let names = facts.ids.owned.names.iter().map(|(_, name)| name.id);
-    let ids: FxHashSet<_> = mentions.chain(names).collect();
-    let mentioned = ids.into_iter().flat_map(|id| loss_keys_of_id(claims, id));
-    let own = facts
-        .ids
-        .lost
-        .iter()
-        .map(|lost| loss_key(claims, facts.row(lost.row)));
-    own.chain(mentioned)
-        .chain(aliases_for(claims, facts))
-        .collect()
+    // Environments repeat the same names, so look each one up only once.
+    let mut ids = FxHashSet::default();
+    for stack in stacks.filter(|it| claims.has_stack(*it)) {
+        let facts = claims.facts(stack);
+        ids.extend(facts.ids.mentions.iter().map(|used| used.mention.id));
+        // Include the stack's own names, since a mention may resolve to its object instead of a
+        // removed one.
+        ids.extend(facts.ids.owned.names.iter().map(|(_, name)| name.id));
+        let lost = facts.ids.lost.iter();
+        keys.extend(lost.map(|lost| loss_key(claims, facts.row(lost.row))));
+        keys.extend(aliases_for(claims, facts));
+    }
+    keys.extend(ids.into_iter().flat_map(|id| loss_keys_of_id(claims, id)));
+    keys
 }
 
 pub(crate) fn has_equal_successor(claims: &ClaimIndex, owner: RowRef, key: &ObjectKey) -> bool {

@@ -12,7 +12,11 @@
 //! [`find_owners`] then prefers those with the consumer's account or credentials, and breaks a tie
 //! by [`Environment`] and finally by stack name. Here, it chooses `prod/queues`.
 
+use std::sync::LazyLock;
+
+use dashmap::DashMap;
 use gantrycd_inputs::project::StackId;
+use rustc_hash::FxBuildHasher;
 
 /// The usual names of environments. The words in each group mean the same.
 const ENVIRONMENTS: [&[&str]; 12] = [
@@ -93,7 +97,7 @@ pub struct Owners {
     /// Sorted, without duplicates.
     pub stacks: Vec<StackId>,
     pub access: Access,
-    consumer: StackId,
+    consumer: &'static NameWords,
     closeness: Closeness,
 }
 
@@ -121,7 +125,8 @@ pub fn find_owners(
     consumer: StackId,
     candidates: impl Iterator<Item = (StackId, Access)>,
 ) -> Option<Owners> {
-    let measure = measure_from(consumer);
+    let consumer = NameWords::of(consumer);
+    let measure = |stack| consumer.measure(NameWords::of(stack));
     let measured = Vec::from_iter(candidates.map(|(it, access)| (it, access, measure(it))));
     // Credentials never outweigh a copy in the consumer's own environment, since one account often
     // has several profiles.
@@ -148,37 +153,62 @@ impl Owners {
         self.stacks.binary_search(&stack).is_ok()
     }
 
+    /// Whether the owners' names put them in another environment than the consumer.
+    pub fn are_in_other_environment(&self) -> bool {
+        self.closeness.environment == EnvironmentMatch::Different
+    }
+
     /// Returns why the consumer would mean `stack` instead, if that had a copy of the object.
     pub fn compare(&self, stack: StackId) -> Option<Preference> {
-        let closeness = measure_from(self.consumer)(stack);
+        let name = NameWords::of(stack);
+        let closeness = self.consumer.measure(name);
         let is_known = |word| {
-            let mut names = self.stacks.iter().chain([&self.consumer]);
-            names.any(|it| list_words(it.name()).any(|own| own == word))
+            let owners = self.stacks.iter().map(|it| NameWords::of(*it));
+            owners
+                .chain([self.consumer])
+                .any(|it| it.words.contains(word))
         };
         match (self.closeness.environment, closeness.environment) {
             (EnvironmentMatch::Different, EnvironmentMatch::Same) => {
                 Some(Preference::OwnEnvironment)
             }
             _ if closeness <= self.closeness => None,
-            _ if list_words(stack.name()).all(is_known) => Some(Preference::Counterpart),
+            _ if name.words.iter().all(is_known) => Some(Preference::Counterpart),
             _ => Some(Preference::Nearer),
         }
     }
 }
 
-fn measure_from(consumer: StackId) -> impl Fn(StackId) -> Closeness {
-    let environment = Environment::of(consumer.name());
-    let own: Vec<_> = list_words(consumer.name()).collect();
-    move |stack| {
-        let words = list_words(stack.name());
+/// The words in a stack's name, and the environment that they suggest.
+struct NameWords {
+    words: Vec<&'static str>,
+    environment: Environment,
+}
+
+impl NameWords {
+    /// Editing a shared module compares every consumer with every owner, so each name is only split
+    /// once. Like the name itself, the result is kept until the process ends.
+    fn of(stack: StackId) -> &'static Self {
+        static KNOWN: LazyLock<DashMap<StackId, &NameWords, FxBuildHasher>> =
+            LazyLock::new(DashMap::default);
+        *KNOWN.entry(stack).or_insert_with(|| {
+            Box::leak(Box::new(Self {
+                words: list_words(stack.name()).collect(),
+                environment: Environment::of(stack.name()),
+            }))
+        })
+    }
+
+    fn measure(&self, other: &Self) -> Closeness {
+        let words = || other.words.iter();
         Closeness {
-            environment: environment.compare(Environment::of(stack.name())),
-            shared_words: words.clone().filter(|word| own.contains(word)).count(),
-            shared_leading_words: words.zip(&own).take_while(|(a, b)| a == *b).count(),
+            environment: self.environment.compare(other.environment),
+            shared_words: words().filter(|word| self.words.contains(word)).count(),
+            shared_leading_words: words().zip(&self.words).take_while(|(a, b)| a == b).count(),
         }
     }
 }
 
-fn list_words(name: &str) -> impl Iterator<Item = &str> + Clone {
+fn list_words(name: &str) -> impl Iterator<Item = &str> {
     name.split(|letter: char| !letter.is_alphanumeric())
 }

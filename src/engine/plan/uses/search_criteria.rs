@@ -21,7 +21,7 @@ use gantrycd_identity::search::{
 };
 use gantrycd_inputs::project::RowId;
 use gantrycd_inputs::state::RecordedRow;
-use gantrycd_language::eval::{PartialText, Value};
+use gantrycd_language::eval::{Value, may_match_glob};
 use serde::{Deserialize, Serialize};
 
 use crate::evaluation::{BlockInstance, Evaluation, Evaluations, PlannedObject};
@@ -345,11 +345,7 @@ impl Criterion {
         if !self.patterns.is_empty()
             && let Some(text) = object.texts.get(&self.name)
         {
-            return Some(
-                self.patterns
-                    .iter()
-                    .any(|it| PartialText::from_glob(it).may_match(text)),
-            );
+            return Some(self.patterns.iter().any(|it| may_match_glob(it, text)));
         }
         let wanted = self.values.as_ref()?;
         match object.values.get(&self.name) {

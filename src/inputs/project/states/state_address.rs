@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize, Serializer};
 
 use crate::config::BackendConfig;
 use crate::project::{DEFAULT_WORKSPACE, StackInput, locating_arguments, relative};
-use gantrycd_language::eval::PartialText;
+use gantrycd_language::eval::may_match_glob;
 
 /// Identifies a state by the backend arguments that locate it. Credentials, locking and encryption
 /// settings are left out.
@@ -105,14 +105,14 @@ impl StateAddress {
 
     /// Whether this address, in which `*` marks the unknown parts, could be the same as `state`.
     pub fn may_match(&self, state: &Self) -> bool {
-        let matches = |glob: &str, text: &str| PartialText::from_glob(glob).may_match(text);
         match (self, state) {
             (StateAddress::File(glob), StateAddress::File(path)) => {
-                matches(&glob.to_string_lossy(), &path.to_string_lossy())
+                may_match_glob(&glob.to_string_lossy(), &path.to_string_lossy())
             }
             (StateAddress::Remote(globs), StateAddress::Remote(values)) => {
                 let mut pairs = globs.iter().zip(values);
-                globs.len() == values.len() && pairs.all(|(glob, value)| matches(glob, value))
+                globs.len() == values.len()
+                    && pairs.all(|(glob, value)| may_match_glob(glob, value))
             }
             _ => false,
         }
@@ -123,9 +123,9 @@ impl StateAddress {
         let (Self::Remote(own), Self::Remote(others)) = (self, other) else {
             return false;
         };
-        let matches = |glob: &str, text: &str| PartialText::from_glob(glob).may_match(text);
-        let mut pairs = own.iter().zip(others);
-        pairs.all(|(own, other)| matches(own, other) || matches(other, own))
+        // Unrelated addresses usually differ in their key, which comes last.
+        let mut pairs = own.iter().zip(others).rev();
+        pairs.all(|(own, other)| may_match_glob(own, other) || may_match_glob(other, own))
     }
 
     /// Returns the part of a remote address that usually names the stack, such as an S3 `key` or a

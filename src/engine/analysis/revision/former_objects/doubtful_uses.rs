@@ -183,8 +183,8 @@ fn find_copy<'s>(
     let resource_type = &name.address.resource_type;
     let is_candidate = other.directory != own.directory
         && (other.state.is_none() || own.state.is_none())
-        && other.completeness.is_deployed()
-        && may_share_scope(other, own, resource_type);
+        && other.completeness.is_deployed();
     let names = is_candidate.then(|| other.written_names())?;
-    names.iter().find(|it| name.differs_only_by_scope(it))
+    let copy = names.iter().find(|it| name.differs_only_by_scope(it))?;
+    may_share_scope(other, own, resource_type).then_some(copy)
 }

@@ -120,7 +120,7 @@ fn rate_read(
     };
     let is_broken = reader.completeness.is_deployed()
         && owners.stacks.iter().all(|it| loses(*it))
-        && !writers.iter().any(is_own_copy);
+        && !(owners.are_in_other_environment() && writers.iter().any(is_own_copy));
     let losing = fitting
         .iter()
         .filter(|(it, _)| owners.contains(it.id) && loses(it.id));

@@ -10,7 +10,7 @@
 use std::iter::zip;
 use std::sync::LazyLock;
 
-use gantrycd_language::eval::PartialText;
+use gantrycd_language::eval::may_match_glob;
 use regex::Regex;
 
 /// Splits a name at its last slash that isn't inside an instance key.
@@ -70,7 +70,5 @@ fn list_steps(address: &str) -> impl Iterator<Item = Step<'_>> {
 /// Whether `text` matches `pattern`, in which `*` stands for any text unless it is in quotes.
 pub(crate) fn matches_word(pattern: &str, text: &str) -> bool {
     pattern == text
-        || pattern.contains('*')
-            && !pattern.starts_with('"')
-            && PartialText::from_glob(pattern).may_match(text)
+        || pattern.contains('*') && !pattern.starts_with('"') && may_match_glob(pattern, text)
 }
