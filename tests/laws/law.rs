@@ -15,7 +15,7 @@ use super::table::LAWS;
 const KNOWN_BUG: &str = "KNOWN-BUG ";
 
 /// The number of `KNOWN-BUG` lines. Lower it when you fix one, and never raise it.
-const KNOWN_BUGS: usize = 7;
+const KNOWN_BUGS: usize = 4;
 
 /// The messages that describe how one case violates a law. The list is empty if the law holds, and
 /// `None` if it doesn't apply to the case.

@@ -35,6 +35,8 @@ pub struct ChangeEffect {
     /// The resource instances whose object is removed, or that give up a name or an overlap key
     /// (such as a bucket's only policy).
     pub lost: BTreeSet<Address>,
+    /// The old address of each resource instance that moves, keyed by its new one.
+    pub old_addresses: BTreeMap<Address, Address>,
     pub forgets_objects: bool,
     /// Whether the outputs, or the values of parameters such as `aws_ssm_parameter`, change.
     pub changes_outputs: bool,
@@ -133,6 +135,9 @@ impl ChangeEffect {
 
     fn new(stack: &Stack) -> Self {
         let mut rows = stack.rows.unpack_all().iter();
+        let moved = rows
+            .clone()
+            .filter(|it| *it.planned_address() != it.address);
         let old_outputs = stack
             .assumed
             .as_ref()
@@ -141,6 +146,9 @@ impl ChangeEffect {
             lost: stack
                 .losing_rows()
                 .map(|row| stack.address(row).clone())
+                .collect(),
+            old_addresses: moved
+                .map(|it| (it.planned_address().clone(), it.address.clone()))
                 .collect(),
             forgets_objects: rows.any(|row| row.change.action == Action::Forget),
             has_parameters: stack.records().any(|it| {

@@ -14,11 +14,13 @@
 //!
 //! Without state, a resource looks new as soon as its `import` block is deleted. Conversely, it
 //! stops looking new when we assume a state for its stack. Either way the predicted effect changes,
-//! but the edit didn't introduce the duplicate.
+//! but the edit didn't introduce the duplicate. Neither does a new address, such as the one that
+//! `count = 1` gives the resource.
 
 use gantrycd_claims::{Conflict, ConflictSubject, Harm, RowRef};
+use gantrycd_identity::Address;
 use gantrycd_language::eval::is_hole;
-use gantrycd_plan::{Action, overlap_uses_of_row};
+use gantrycd_plan::{Action, ResolvedRow, overlap_uses_of_row};
 
 use super::OlderSnapshot;
 use crate::snapshot::Snapshot;
@@ -30,46 +32,49 @@ impl OlderSnapshot {
         if conflict.harm.is_none_or(Harm::is_loss) || !conflict.is_about_managed_object() {
             return false;
         }
-        let imports = conflict.parties().map(|party| {
-            let action = self.find_older_action(snapshot, party.row()?, &conflict.subject)?;
+        let explained = conflict.parties().map(|party| {
+            let row = party.row()?;
+            let old = self.find_older_row(snapshot, row, &conflict.subject)?;
             let is_assumed = snapshot.stacks.lazy(party.stack).assumed.is_some();
-            Some(
-                is_assumed
-                    || action == Action::Import
-                        && self.snapshot.stacks.lazy(party.stack).state.is_none(),
-            )
+            let looks_new =
+                old.change.action == Action::Import || old.address != *snapshot.address(row);
+            Some(is_assumed || looks_new && self.snapshot.stacks.lazy(party.stack).state.is_none())
         });
-        let imports: Option<Vec<bool>> = imports.collect();
-        imports.is_some_and(|imports| imports.contains(&true))
+        let explained: Option<Vec<bool>> = explained.collect();
+        explained.is_some_and(|it| it.contains(&true))
     }
 
-    /// Returns the action that the base revision plans for a resource instance in `snapshot`.
-    /// Returns `None` if the instance didn't exist then, or if it managed something other than
-    /// `subject`.
-    fn find_older_action(
+    /// Returns the base revision's version of a resource instance in `snapshot`. Returns `None` if
+    /// the instance didn't exist then, or if it managed something other than `subject`.
+    fn find_older_row(
         &self,
         snapshot: &Snapshot,
         row: RowRef,
         subject: &ConflictSubject,
-    ) -> Option<Action> {
-        let stack = self.snapshot.stacks.get_lazy(row.stack)?.force();
-        let (id, old) = stack
-            .rows
-            .unpack_all()
-            .iter_enumerated()
-            .find(|(_, old)| old.address == *snapshot.address(row))?;
+    ) -> Option<&ResolvedRow> {
+        let old = self.snapshot.stacks.get_lazy(row.stack)?.force();
+        let find = |address: &Address| {
+            let mut rows = old.rows.unpack_all().iter_enumerated();
+            rows.find(|(_, it)| it.address == *address)
+        };
+        let address = snapshot.address(row);
+        let (id, older) = find(address).or_else(|| {
+            let stacks = self.find_versions(row.stack);
+            let effect = self.find_effect(stacks.filter(|it| it.new.state.is_none())?);
+            find(effect.old_addresses.get(address)?)
+        })?;
         let has_subject = match subject {
             // An imported ID contains the real account ID, whereas an ID predicted for a new
             // resource may contain a hole for the scope's label.
             ConflictSubject::Duplicate(object) => {
-                may_be_same_id(&object.id, &old.planned_claim()?.id)
+                may_be_same_id(&object.id, &older.planned_claim()?.id)
             }
-            ConflictSubject::Overlap(used) => overlap_uses_of_row(&stack.overlap_uses, id)
+            ConflictSubject::Overlap(used) => overlap_uses_of_row(&old.overlap_uses, id)
                 .iter()
                 .any(|old| old.key == used.key),
             _ => false,
         };
-        has_subject.then_some(old.change.action)
+        has_subject.then_some(older)
     }
 }
 

@@ -191,3 +191,25 @@ fn copied_stack_passes_if_anything_suggests_another_account() {
         assert_eq!(run.code, Some(0), "{run:?}");
     }
 }
+
+#[test]
+fn new_address_does_not_make_an_old_duplicate_new_but_another_copy_does() {
+    let repository = Repository::new(&[("a", TOPIC), ("b", TOPIC)]);
+    let renamed = TOPIC.replace(r#""sales" {"#, r#""orders" {"#);
+    let moved = "moved {\n  from = aws_sns_topic.sales\n  to = aws_sns_topic.orders\n}\n";
+    for harmless in [
+        TOPIC.replace('{', "{\n  count = 1"),
+        renamed.clone() + moved,
+    ] {
+        repository.write("b/main.tf", &harmless);
+        assert_eq!(repository.new_findings(), NOTHING, "{harmless}");
+    }
+    for copied in [TOPIC.replace('{', "{\n  count = 2"), renamed + TOPIC] {
+        repository.write("b/main.tf", &copied);
+        assert_eq!(
+            repository.run("check --since=HEAD").code,
+            Some(1),
+            "{copied}"
+        );
+    }
+}

@@ -263,3 +263,26 @@ fn applied_replacement_leaves_a_note_until_the_lookup_is_refreshed() {
         assert_eq!(repository.new_findings(), expected);
     }
 }
+
+#[test]
+fn applied_deletion_of_a_parent_is_reported_until_another_stack_has_created_it() {
+    let group = r#"resource "aws_cloudwatch_log_group" "g" { name = "sales" }"#;
+    let stream = indoc! {r#"
+        resource "aws_cloudwatch_log_stream" "s" {
+          log_group_name = "sales"
+          name           = "web"
+        }
+    "#};
+    let repository = Repository::new(&[("a", group), ("b", stream), ("c", "")]);
+    repository.write("a/main.tf", "");
+    repository.write("c/main.tf", group);
+    repository.import_state("a", &[]);
+    // Without its state, `c` may have taken the group over.
+    assert_eq!(repository.new_findings(), BREAKS_READER_NOTE);
+    repository.import_state("c", &[]);
+    assert_eq!(repository.new_findings(), BREAKS_READER_WARNING);
+    let arn = "arn:aws:logs:eu-west-1:111122223333:log-group:sales";
+    let created = json!({ "arn": arn, "name": "sales" });
+    repository.import_state("c", &[("aws_cloudwatch_log_group.g", created)]);
+    assert_eq!(repository.new_findings(), NOTHING);
+}

@@ -5,13 +5,13 @@
 //! declares a vault in it. The owner's plan is empty by now, so the group is taken from the base
 //! revision.
 
-use gantrycd_claims::{AffectedConsumer, RowRef, may_share_objects, rows_with_key};
+use gantrycd_claims::{AffectedConsumer, RowRef, WeakUse, may_share_objects, rows_with_key};
 use gantrycd_identity::overlap::OverlapRole;
 use gantrycd_inputs::project::StackId;
-use gantrycd_plan::{LazyStack, OverlapUse, overlap_uses_of_row};
+use gantrycd_plan::{Action, LazyStack, OverlapUse, overlap_uses_of_row};
 
 use crate::revision::OlderSnapshot;
-use crate::revision::affected::{Affected, ObjectChange, for_row};
+use crate::revision::affected::{Affected, ObjectChange, for_row, weaken};
 
 /// Adds the resource instances that need a parent object or a slot which only exists in `old`, the
 /// base version of stack `owner`. A slot is a name or setting that only one resource can hold, such
@@ -36,19 +36,29 @@ pub(super) fn add_users_of_keys(
             let uses = overlap_uses_of_row(&claims.facts(row.stack).overlap_uses, row.row);
             (uses.iter()).find(|it| it.key == owned.key && it.role() == role)
         };
-        if rows().any(|row| find_use(row, owned.role()).is_some()) {
+        // A parent that another stack has yet to create doesn't bring the old one's contents back.
+        let is_emptied = (change, owned.role()) == (ObjectChange::Gone, OverlapRole::Parent);
+        let heirs = rows().filter_map(|row| Some((row.stack, find_use(row, owned.role())?.action)));
+        let (new_heirs, heirs): (Vec<_>, Vec<_>) = heirs
+            .partition(|&(stack, action)| is_emptied && stack != owner && action == Action::Create);
+        if !heirs.is_empty() {
             continue;
         }
+        // Without its state, we can't rule out that such a stack has imported the old parent.
+        let may_be_moved = (new_heirs.iter()).any(|(it, _)| !older.current.knows_all_rows(*it));
         for row in rows().filter(|row| row.stack != owner) {
             if let Some(need) = find_use(row, needing_role).filter(|it| it.stays())
                 && (!base.has_stack(row.stack) || may_share_objects(base, old.id, row.stack))
                 && is_ended(owned)
             {
                 let facts = claims.facts(row.stack);
-                let consumer = AffectedConsumer {
+                let mut consumer = AffectedConsumer {
                     uncertainty: facts.reader_uncertainty(need.uncertainty.as_deref()),
                     ..for_row(&older.current, row)
                 };
+                if may_be_moved {
+                    consumer = weaken(consumer, WeakUse::MayRemain);
+                }
                 found.add(owner, change, old.force().address(owned.row), consumer);
             }
         }
