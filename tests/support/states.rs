@@ -75,8 +75,14 @@ struct Storage {
     requests: Vec<String>,
 }
 
-/// The `Authorization` header for the user `user` with [`SECRET`] as the password.
-const AUTHORIZATION: &str = "Basic dXNlcjpub3QtYS1yZWFsLXNlY3JldA==";
+/// A second password that a [`StateServer`] accepts, which looks like an HCL template.
+pub const TEMPLATE_PASSWORD: &str = "a${b}%{c}$${d";
+
+/// The `Authorization` headers for the user `user` with [`SECRET`] or [`TEMPLATE_PASSWORD`].
+const AUTHORIZATIONS: [&str; 2] = [
+    "Basic dXNlcjpub3QtYS1yZWFsLXNlY3JldA==",
+    "Basic dXNlcjphJHtifSV7Y30kJHtk",
+];
 
 impl StateServer {
     pub fn start() -> Self {
@@ -152,7 +158,7 @@ fn handle_request(stream: TcpStream, storage: &Mutex<Storage>) -> Option<()> {
         };
         match name.to_lowercase().as_str() {
             "content-length" => length = value.parse().ok()?,
-            "authorization" => is_authorized = value == AUTHORIZATION,
+            "authorization" => is_authorized = AUTHORIZATIONS.contains(&value),
             _ => {} // No other header matters.
         }
     }

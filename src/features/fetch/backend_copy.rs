@@ -111,10 +111,9 @@ pub fn copy_backend(snapshot: &Snapshot, stack: &StackInput) -> Option<Vec<Copie
             let value = with_absolute_paths(&stack.directory, &name, value?);
             Some((name.into(), value))
         });
-        files.push(write_backend(
-            &backend.kind,
-            arguments.collect::<Option<_>>()?,
-        )?);
+        // Put these first, so that the stack's own backend files still take precedence.
+        let written = write_backend(&backend.kind, arguments.collect::<Option<_>>()?)?;
+        files.splice(..0, written);
     }
     Some(files)
 }
@@ -125,19 +124,38 @@ pub(super) fn has_computed_backend(stack: &StackInput) -> bool {
     stack.unit.is_none() && backend.is_some_and(|it| it.is_computed())
 }
 
-/// Writes a backend of type `kind` as a configuration file. Returns `None` if a value contains `${`
-/// or `%{`, which OpenTofu would interpret as a template but Terraform wouldn't.
-pub(super) fn write_backend(kind: &str, arguments: Map<String, Json>) -> Option<CopiedFile> {
+/// Writes a backend of type `kind` as a configuration file.
+///
+/// In JSON, OpenTofu would interpret `${` or `%{` as a template but Terraform wouldn't, so a string
+/// that contains either goes into a backend file. Returns `None` if that isn't possible.
+pub(super) fn write_backend(
+    kind: &str,
+    mut arguments: Map<String, Json>,
+) -> Option<Vec<CopiedFile>> {
+    let has_template = |text: &str| text.contains("${") || text.contains("%{");
+    let mut lines = String::new();
+    arguments.retain(|name, value| match value.as_str() {
+        Some(text) if has_template(text) && kind != "cloud" => {
+            lines += &format!("{name} = {}\n", string_literal(text));
+            false
+        }
+        _ => true,
+    });
     let settings = match kind {
         "cloud" => json!({ "cloud": arguments }),
         _ => json!({ "backend": { kind: arguments } }),
     };
-    let text = json!({ "terraform": settings }).to_string();
-    (!text.contains("${") && !text.contains("%{")).then(|| CopiedFile {
+    let block = CopiedFile {
         name: "backend.tf.json".to_owned(),
-        text,
+        text: json!({ "terraform": settings }).to_string(),
         is_backend_file: false,
-    })
+    };
+    let escaped = (!lines.is_empty()).then(|| CopiedFile {
+        name: "backend.tfbackend".to_owned(),
+        text: lines,
+        is_backend_file: true,
+    });
+    (!has_template(&block.text)).then(|| [block].into_iter().chain(escaped).collect())
 }
 
 /// Replaces each string in the argument `name` that names an existing file with its absolute path.

@@ -150,8 +150,8 @@ pub(super) fn copy_unit_backend(
             arguments.insert(name.to_string(), value.clone()?);
         }
     }
-    let file = write_backend("s3", arguments)?;
+    let files = write_backend("s3", arguments)?;
     find_terragrunt_override(snapshot, stack)
         .is_none()
-        .then(|| vec![file])
+        .then_some(files)
 }

@@ -7,7 +7,7 @@
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::{StateBucket, isolated_command, state};
 use gantrycd_support::programs::{Tool, with_each_tool};
-use gantrycd_support::states::{SECRET, StateServer};
+use gantrycd_support::states::{SECRET, StateServer, TEMPLATE_PASSWORD};
 use indoc::{formatdoc, indoc};
 
 use crate::refresh::real::push;
@@ -306,5 +306,7 @@ fn backend_password_comes_from_the_environment_in_a_fresh_clone() {
         let refused = fetch("wrong-password");
         assert!(refused.contains("no credentials"), "{refused}");
         assert_eq!(fetch(SECRET), format!("a: {FETCHED}"), "{declarations}");
+        let again = fetch(TEMPLATE_PASSWORD);
+        assert!(again.contains(FETCHED), "{again}");
     }
 }
