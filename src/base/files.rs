@@ -39,7 +39,7 @@ pub use read_files::ReadFiles;
 pub use read_log::ReadLog;
 pub use remote_url::RemoteUrl;
 pub use stamp::FileStamp;
-pub use write::{create, create_replacement, move_into_place, write, write_privately};
+pub use write::{create, create_replacement, move_into_place, write, write_privately, write_with};
 
 /// Opens a regular file. Use this for paths that the program discovered itself.
 ///

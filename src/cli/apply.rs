@@ -223,7 +223,8 @@ fn write(snapshot: &Snapshot, batch: &Batch) -> Result<(), String> {
         let edited = source
             .and_then(|_| apply_edits(&bytes, edits))
             .ok_or_else(|| not_fixed(path, &FILE_CHANGED))?;
-        let beside = create_replacement(real, &edited).map_err(|error| not_fixed(path, &error))?;
+        let beside = create_replacement(real, |file| file.write_all(&edited))
+            .map_err(|error| not_fixed(path, &error))?;
         new.push((beside, bytes, real, path));
     }
     // Write the edits that prevent a destroy first, in case a later file fails.

@@ -4,6 +4,7 @@
 //! This module parses the options, loads the workspace and writes the result to standard output or
 //! a file. `Graph` builds the graph and renders each format.
 
+use std::io::Write;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
@@ -97,14 +98,15 @@ pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
         }
         Err(error) => return Err(error.to_string()),
     };
-    let redaction = read.snapshot.stacks.redaction();
-    let text = redaction.apply(graph.render(arguments.format(), &arguments.links));
+    let write = |out: &mut dyn Write| graph.write(arguments.format(), &arguments.links, out);
     match &arguments.output {
         Some(file) => {
             let with_path = |error| format!("{}: {error}", file.display());
-            gantrycd_base::files::write(file, text.as_bytes()).map_err(with_path)?;
+            gantrycd_base::files::write_with(file, write).map_err(with_path)?;
         }
-        None => super::print(&text)?,
+        // Only JSON can be too large to keep in memory, and it is escaped already.
+        None if arguments.format() == GraphFormat::Json => super::print_with(write)?,
+        None => super::print(&graph.render(arguments.format(), &arguments.links))?,
     }
     super::warn_of_missing_links(&read.snapshot);
     // The JSON output lists these references itself.

@@ -418,8 +418,13 @@ fn print_as(syntax: OutputSyntax, text: &str) -> Result<(), String> {
 /// Prints text without escaping it. The text must already be escaped, or contain no names from
 /// external input.
 fn print_verbatim(text: &str) -> Result<(), String> {
+    print_with(|out| out.write_all(text.as_bytes()))
+}
+
+/// Like [`print_verbatim`], for text that is too large to keep in memory.
+fn print_with(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> Result<(), String> {
     let mut out = io::stdout().lock();
-    match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
+    match write(&mut out).and_then(|()| out.flush()) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(error.to_string()),
         _ => Ok(()),
     }

@@ -19,13 +19,21 @@ const UNFINISHED_PREFIX: &str = ".gantrycd-ls-";
 /// replaced. Pipes, devices such as `/dev/stdout` and the targets of broken links are written
 /// directly, without the atomic rename.
 pub fn write(path: &Path, content: &[u8]) -> io::Result<()> {
+    write_with(path, |file| file.write_all(content))
+}
+
+/// Like [`write`], for content that is too large to keep in memory.
+pub fn write_with(
+    path: &Path,
+    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> io::Result<()> {
     match fs::metadata(path) {
         Ok(metadata) if metadata.is_file() => {
             let target = canonical_path(path)?;
-            move_into_place(create_replacement(&target, content)?, &target)
+            move_into_place(create_replacement(&target, write)?, &target)
         }
-        Err(_) if !path.is_symlink() => create(path, content),
-        Ok(_) | Err(_) => fs::write(path, content),
+        Err(_) if !path.is_symlink() => create(path, write),
+        Ok(_) | Err(_) => write(&mut File::create(path)?),
     }
 }
 
@@ -33,11 +41,11 @@ pub fn write(path: &Path, content: &[u8]) -> io::Result<()> {
 ///
 /// # Errors
 /// Fails if the file already exists or can't be written.
-pub fn create(path: &Path, content: &[u8]) -> io::Result<()> {
+pub fn create(path: &Path, write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
     let mut new = Builder::new()
         .prefix(UNFINISHED_PREFIX)
         .make_in(directory_of(path), |path| File::create_new(path))?;
-    fill(&mut new, |file| file.write_all(content))?;
+    fill(&mut new, write)?;
     new.persist_noclobber(path)?;
     Ok(())
 }
@@ -60,9 +68,12 @@ pub fn move_into_place(new: NamedTempFile, path: &Path) -> io::Result<()> {
     fs::rename(&finished, path).inspect_err(|_| _ = fs::remove_file(&finished))
 }
 
-/// Writes `content` to a temporary file next to `file`, with the same permissions and, if possible,
+/// Writes a temporary file next to `file`, with the same permissions and, if possible,
 /// the same owner. Pass the result to [`move_into_place`] to replace the original.
-pub fn create_replacement(file: &Path, content: &[u8]) -> io::Result<NamedTempFile> {
+pub fn create_replacement(
+    file: &Path,
+    write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+) -> io::Result<NamedTempFile> {
     let metadata = fs::metadata(file)?;
     if metadata.permissions().readonly() {
         return Err(io::Error::other("the file is read-only"));
@@ -76,7 +87,7 @@ pub fn create_replacement(file: &Path, content: &[u8]) -> io::Result<NamedTempFi
                 error.kind()
             ))
         })?;
-    fill(&mut new, |file| file.write_all(content))?;
+    fill(&mut new, write)?;
     #[cfg(unix)]
     {
         use std::os::unix::fs::{MetadataExt, fchown};

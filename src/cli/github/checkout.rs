@@ -119,7 +119,9 @@ impl<'a> Checkout<'a> {
     /// Atomically creates a file in `.github`. `path` is relative to the repository root.
     pub(super) fn create_file(&self, path: &str, text: &str) -> io::Result<()> {
         fs::create_dir_all(self.root.join(".github"))?;
-        files::create(&self.root.join(path), text.as_bytes())
+        files::create(&self.root.join(path), |file| {
+            file.write_all(text.as_bytes())
+        })
     }
 
     /// Atomically replaces the contents of `file`, preserving its encoding.

@@ -5,6 +5,10 @@
 //! (`owner`), the objects that several stacks manage (`duplicates`), other conflicts between
 //! resources (`overlaps`), and the breaking changes that the next applies would cause (`harms`).
 
+mod lines;
+
+use std::collections::BTreeMap;
+
 use gantrycd_checks::Finding;
 use gantrycd_claims::{Duplicate, LinkEnd, RowOrStack, is_broken};
 use gantrycd_inputs::state::merge_objects;
@@ -13,6 +17,7 @@ use gantrycd_views::report::json::{
     FORMAT_VERSION, dependency_object_json, location_json, timed_state_json,
 };
 use gantrycd_views::report::uses::{link_object_json, locate_end};
+use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
 use super::neighbors::node_id;
@@ -20,15 +25,33 @@ use super::overlaps::overlap_json;
 use super::unowned_readers::UnownedReader;
 use super::{DuplicateLine, Graph, GraphDependency, timing_name};
 
+pub(super) use lines::write_json;
+
+/// A field of the JSON document.
+pub(super) enum Field<'a> {
+    Built(Value),
+    /// A large workspace has a million references, so each dependency is only built while it is
+    /// being written.
+    Dependencies(&'a Graph<'a>),
+}
+
+impl Serialize for Field<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        match self {
+            Self::Built(value) => value.serialize(serializer),
+            Self::Dependencies(graph) => {
+                let all = graph.dependencies.iter();
+                serializer.collect_seq(all.map(|it| dependency_json(graph, it, usize::MAX)))
+            }
+        }
+    }
+}
+
 /// Builds the JSON that the HTML page and the JSON format have in common. Each `cycle` field is an
 /// index into `cycles`, and a line's `duplicates` and `overlaps` are indices into the top-level
 /// arrays of the same name.
 pub(super) fn graph_json(graph: &Graph) -> Value {
     let stacks = (0..graph.stacks.len()).map(|at| stack_json(graph, at));
-    let dependencies = graph
-        .dependencies
-        .iter()
-        .map(|it| dependency_json(graph, it));
     let duplicates = graph.duplicates.iter().map(|it| duplicate_json(graph, it));
     let overlaps = graph.overlaps.iter().map(|it| overlap_json(graph, it));
     let (lines, overlap_lines): (Vec<_>, Vec<_>) = graph
@@ -43,7 +66,6 @@ pub(super) fn graph_json(graph: &Graph) -> Value {
         "version": FORMAT_VERSION,
         "harms": Vec::from_iter(graph.harms.iter().map(|it| harm_json(graph, it))),
         "stacks": stacks.collect::<Vec<_>>(),
-        "dependencies": dependencies.collect::<Vec<_>>(),
         "duplicates": duplicates.collect::<Vec<_>>(),
         "duplicate_lines": Vec::from_iter(lines.into_iter().map(line_json)),
         "overlaps": overlaps.collect::<Vec<_>>(),
@@ -53,15 +75,17 @@ pub(super) fn graph_json(graph: &Graph) -> Value {
     })
 }
 
-/// Builds the complete JSON document, which extends [`graph_json`] with the parts that the HTML
-/// page doesn't show.
-pub(super) fn document_json(graph: &Graph) -> Value {
+/// Builds the complete JSON document, which extends [`graph_json`] with the dependencies and the
+/// parts that the HTML page doesn't show.
+pub(super) fn document_json<'a>(graph: &'a Graph) -> BTreeMap<String, Field<'a>> {
     let readers = graph.unowned_readers();
     let readers: Vec<_> = readers.iter().map(|it| reader_json(graph, it)).collect();
-    merge_objects([
-        graph_json(graph),
-        json!({ "readers_without_owner": readers, "coverage": graph.coverage }),
-    ])
+    let further = json!({ "readers_without_owner": readers, "coverage": graph.coverage });
+    let mut fields = BTreeMap::from([("dependencies".to_owned(), Field::Dependencies(graph))]);
+    if let Value::Object(built) = merge_objects([graph_json(graph), further]) {
+        fields.extend(built.into_iter().map(|(name, it)| (name, Field::Built(it))));
+    }
+    fields
 }
 
 fn harm_json(graph: &Graph, finding: &Finding) -> Value {
@@ -107,7 +131,8 @@ fn stack_json(graph: &Graph, at: usize) -> Value {
     })
 }
 
-fn dependency_json(graph: &Graph, dependency: &GraphDependency) -> Value {
+/// Describes a dependency with its first `limit` references.
+pub(super) fn dependency_json(graph: &Graph, dependency: &GraphDependency, limit: usize) -> Value {
     let objects = dependency.reads.iter().map(|read| {
         let fields = json!({
             "when": timing_name(read.timing.unless_harmful(is_broken(graph.claims, read))),
@@ -124,12 +149,14 @@ fn dependency_json(graph: &Graph, dependency: &GraphDependency) -> Value {
         });
         merge_objects([fields, link_object_json(used, graph.snapshot)])
     });
-    json!({
+    let mut fields = json!({
         "reader": graph.name(dependency.reader),
         "owner": graph.name(dependency.owner),
         "cycle": dependency.cycle,
-        "objects": objects.chain(uses).collect::<Vec<_>>(),
-    })
+    });
+    // Inside `json!`, these would be copied.
+    fields["objects"] = objects.chain(uses).take(limit).collect();
+    fields
 }
 
 fn end_json(graph: &Graph, end: &LinkEnd) -> Value {

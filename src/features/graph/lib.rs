@@ -22,6 +22,7 @@ mod svg;
 mod unowned_readers;
 
 use std::collections::BTreeMap;
+use std::io::{self, Write};
 use std::sync::OnceLock;
 
 use clap::ValueEnum;
@@ -238,19 +239,29 @@ impl<'a> Graph<'a> {
         Ok(graph)
     }
 
-    /// Renders the graph in the given format. `links` is the URL template that the HTML page uses
-    /// to link to source files.
-    pub fn render(&self, format: GraphFormat, links: &str) -> String {
+    /// Writes the graph in the given format, without the IDs that a state marks as sensitive.
+    /// `links` is the URL template that the HTML page uses to link to source files.
+    ///
+    /// # Errors
+    ///
+    /// Fails if `out` does.
+    pub fn write(&self, format: GraphFormat, links: &str, out: &mut dyn Write) -> io::Result<()> {
+        let redaction = self.snapshot.stacks.redaction();
+        let mut write = |text| out.write_all(redaction.apply(text).as_bytes());
         match format {
-            GraphFormat::Dot => dot::render(self),
-            GraphFormat::Mermaid => mermaid::render(self),
-            GraphFormat::Json => {
-                let document = report::json::format_json(&json::document_json(self));
-                report::escape_output(&document, report::OutputSyntax::Json)
-            }
-            GraphFormat::Svg => svg::render(self),
-            GraphFormat::Html => page::render(self, links),
+            GraphFormat::Dot => write(dot::render(self)),
+            GraphFormat::Mermaid => write(mermaid::render(self)),
+            GraphFormat::Json => json::write_json(&json::document_json(self), write),
+            GraphFormat::Svg => write(svg::render(self)),
+            GraphFormat::Html => write(page::render(self, links)),
         }
+    }
+
+    /// Returns what [`Self::write`] writes.
+    pub fn render(&self, format: GraphFormat, links: &str) -> String {
+        let mut bytes = Vec::new();
+        (self.write(format, links, &mut bytes)).expect("a vector accepts everything");
+        String::from_utf8(bytes).expect("every format is text")
     }
 
     fn position(&self, stack: StackId) -> Option<usize> {

@@ -7,17 +7,20 @@
 //! the extension, and clicking a button that fetches missing data sends
 //! `{type: 'refresh', argument}`.
 
+use std::iter::successors;
+
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use gantrycd_inputs::state::merge_objects;
 use gantrycd_views::report::{OutputSyntax, escape_output};
 use gantrycd_views::setup::RefreshScope;
-use serde_json::json;
+use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::Graph;
-use super::json::graph_json;
+use super::json::{dependency_json, graph_json};
 use super::layout::Layout;
 use super::svg::{drawing, summary};
+use super::{Graph, GraphDependency};
 
 /// The page's script, wrapped in a block to keep its variables out of the global scope.
 const SCRIPT: &str = concat!(
@@ -41,6 +44,9 @@ const STYLE: &str = concat!(
 /// 1-based.
 pub const DEFAULT_LINKS: &str = "file://{path}";
 
+/// The number of references between stacks that a page aims to stay below.
+const MAX_REFERENCES: usize = 20_000;
+
 /// Renders the page. `links` is the URL template for source locations, such as [`DEFAULT_LINKS`].
 pub(super) fn render(graph: &Graph, links: &str) -> String {
     let layout = Layout::new(graph);
@@ -50,12 +56,13 @@ pub(super) fn render(graph: &Graph, links: &str) -> String {
         let refresh = gap.refresh.map(RefreshScope::editor_argument);
         json!({ "message": gap.message, "refresh": refresh })
     });
-    let data = json!({
+    let mut data = json!({
         "graph": graph_json(graph),
         "root": root.unwrap_or_default(),
         "links": links,
         "gaps": Vec::from_iter(gaps),
     });
+    data["graph"]["dependencies"] = list_dependencies(graph);
     let policy = format!(
         "default-src 'none'; script-src '{}'; style-src '{}'; base-uri 'none'; form-action 'none'",
         csp_hash(SCRIPT),
@@ -73,6 +80,33 @@ pub(super) fn render(graph: &Graph, links: &str) -> String {
         data = escape_output(&data.to_string(), OutputSyntax::Json).replace('<', "\\u003c"),
         script = SCRIPT,
     )
+}
+
+/// Describes the dependencies, each with the `total` of its references and the number that are
+/// `to_objects` rather than to a state. If there are too many, those with the most only keep their
+/// first ones.
+fn list_dependencies(graph: &Graph) -> Value {
+    let count = |it: &GraphDependency| it.reads.len() + it.uses.len();
+    let count_all = |limit| {
+        graph
+            .dependencies
+            .iter()
+            .map(move |it| count(it).min(limit))
+    };
+    let mut limits = successors(Some(MAX_REFERENCES), |limit| Some(limit / 2));
+    let limit = limits.find(|it| *it == 1 || count_all(*it).sum::<usize>() <= MAX_REFERENCES);
+    let dependencies = graph.dependencies.iter().map(|dependency| {
+        let reads = dependency.reads.iter().filter(|it| it.kind() == "inferred");
+        let counts = json!({
+            "total": count(dependency),
+            "to_objects": reads.count() + dependency.uses.len(),
+        });
+        merge_objects([
+            dependency_json(graph, dependency, limit.unwrap_or(1)),
+            counts,
+        ])
+    });
+    dependencies.collect()
 }
 
 /// Formats the hash of `text` as a content security policy [hash

@@ -5,10 +5,13 @@
 //! the result is `{format, text, root}`. With `open`, the graph is instead written to the user's
 //! cache directory, the client is asked to open it, and the result is `{path}`.
 
+use std::fs;
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use gantrycd_analysis::Snapshot;
+use gantrycd_base::files::write_privately;
 use gantrycd_base::text::qualify_stack;
 use gantrycd_graph::{DEFAULT_DEPTH, DEFAULT_LINKS, Graph, GraphFormat, Selection};
 use serde::Deserialize;
@@ -126,16 +129,18 @@ fn render_graph(
     open: bool,
 ) -> Result<Value, CommandError> {
     let graph = Graph::new(snapshot, selection)?;
-    let text = snapshot
-        .stacks
-        .redaction()
-        .apply(graph.render(format, DEFAULT_LINKS));
     if !open {
-        return Ok(json!({ "format": format, "text": text, "root": uri_of(&snapshot.root) }));
+        let mut response = json!({ "format": format, "root": uri_of(&snapshot.root) });
+        // Inside `json!`, the text would be copied.
+        response["text"] = graph.render(format, DEFAULT_LINKS).into();
+        return Ok(response);
     }
     let directory = help_pages::cache_directory().ok_or(CommandError::NoCacheDirectory)?;
     let name = format!("graph-{}.{}", hash_text(&snapshot.root), format.extension());
-    let path = help_pages::write_file(&directory, &name, &text)
+    let path = directory.join(&name);
+    let write = |out: &mut dyn Write| graph.write(format, DEFAULT_LINKS, out);
+    fs::create_dir_all(&directory)
+        .and_then(|()| write_privately(&path, write))
         .map_err(|error| CommandError::Write(name, error))?;
     Ok(json!({ "path": path }))
 }

@@ -497,3 +497,28 @@ fn html_contains_the_workspace_path_only_if_its_links_need_it() {
     assert!(page(DEFAULT_LINKS).contains(root));
     assert!(!page("https://forge.example/shop/blob/main/{relative}#L{line}").contains(root));
 }
+
+#[test]
+fn html_only_counts_the_last_references_of_a_huge_graph_whereas_json_lists_them_all() {
+    const COUNT: usize = 20_001;
+    let text = stack("a", "", &[]) + &stack("b", "", &["a"; COUNT]) + &stack("c", "", &["a"]);
+    let snapshot = Fixture::new(&text).snapshot();
+    let graph = Graph::new(&snapshot, &Selection::default()).unwrap();
+    let count_objects = |graph: &serde_json::Value| {
+        [0, 1].map(|at| {
+            graph["dependencies"][at]["objects"]
+                .as_array()
+                .unwrap()
+                .len()
+        })
+    };
+    let json = graph.render(GraphFormat::Json, DEFAULT_LINKS);
+    assert_eq!(count_objects(&json.parse().unwrap()), [COUNT, 1]);
+
+    let page = graph.render(GraphFormat::Html, DEFAULT_LINKS);
+    let (_, data) = page.split_once(r#"{"gaps":"#).unwrap();
+    let (data, _) = data.split_once("</script>").unwrap();
+    let data: serde_json::Value = format!(r#"{{"gaps":{data}"#).parse().unwrap();
+    assert_eq!(count_objects(&data["graph"]), [10_000, 1]);
+    assert_eq!(data["graph"]["dependencies"][0]["total"], COUNT);
+}

@@ -92,10 +92,10 @@ const identity = (it) => element(
 );
 // Longer lists are cut.
 const MAX_ITEMS = 100;
-const list = (items, made) => {
+const list = (items, made, total = items.length) => {
   const rows = items.slice(0, MAX_ITEMS).map((it) => element('li', {}, ...made(it)));
-  if (items.length > MAX_ITEMS) {
-    rows.push(element('li', { class: 'faint' }, `and ${items.length - MAX_ITEMS} more`));
+  if (total > rows.length) {
+    rows.push(element('li', { class: 'faint' }, `and ${total - rows.length} more`));
   }
   return element('ul', {}, ...rows);
 };
@@ -103,9 +103,7 @@ const action = (it) => (it.kind === 'uses'
   ? [it.grade === 'possible' ? ' may use ' : ' uses ', rowLink(it.owner, 'a resource'), it.grade === 'named' ? ' by name in ' : ' in ', element('code', {}, it.attribute)]
   : [' reads ', rowLink(it.owner, it.kind === 'inferred' ? 'a resource' : 'the state')]);
 const dependency = (at, name) => {
-  const { objects } = graph.dependencies[at];
-  // a state is no object
-  const count = objects.filter((it) => ['inferred', 'uses'].includes(it.kind)).length;
+  const { objects, total, to_objects: count } = graph.dependencies[at];
   return [
     element('div', {}, other(graph.dependencies[at][name]), element('span', { class: 'faint' }, count ? ` ${counted(count, 'object')}` : '')),
     list(objects, (it) => [
@@ -114,7 +112,7 @@ const dependency = (at, name) => {
       it.kind === 'declared'
         ? element('div', {}, 'declared in ', rowLink(it.reader, it.reader.source?.path ?? 'its configuration'))
         : element('div', {}, rowLink(it.reader, 'a resource'), ...action(it)),
-    ]),
+    ], total),
   ];
 };
 const WHEN = {
