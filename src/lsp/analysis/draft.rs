@@ -173,7 +173,7 @@ impl SharedDraft {
         let answer = tasks::in_thread(move || {
             let mut slot = self.content.lock();
             if waiting.strong_count() == 0 {
-                // The request was canceled while it waited, as editors do on the next keystroke.
+                // The request was canceled while it waited for the draft.
                 return None;
             }
             let mut content = slot.take()?;

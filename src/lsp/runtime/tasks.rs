@@ -18,6 +18,7 @@ use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::{oneshot, watch};
 use tokio::task::coop::unconstrained;
 use tokio::task::{JoinError, JoinHandle};
+use tokio_util::task::AbortOnDropHandle;
 
 use super::IS_TEST;
 
@@ -104,7 +105,8 @@ pub(crate) static COMPUTING_POOL: LazyLock<Runtime> = LazyLock::new(|| {
     pool
 });
 
-/// Runs a computation on another thread, as soon as one is free.
+/// Runs a computation on another thread, as soon as one is free. If the caller is gone by then, as
+/// when an editor cancels a request, the computation never starts.
 pub(crate) async fn in_thread<T: Send + 'static>(
     compute: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, JoinError> {
@@ -114,7 +116,7 @@ pub(crate) async fn in_thread<T: Send + 'static>(
         let _context = runtime.enter();
         compute()
     });
-    task.await
+    AbortOnDropHandle::new(task).await
 }
 
 /// Awaits a backend, a database or an external program, counting it as network work. Any timeouts
@@ -203,5 +205,25 @@ mod tests {
         }
         let threads: HashSet<_> = burst.await.unwrap().into_iter().collect();
         assert!(threads.len() <= MAX_COMPUTING_THREADS, "{threads:?}");
+    }
+
+    #[tokio::test]
+    async fn canceled_request_is_not_computed() {
+        let gate = Arc::new(Mutex::new(()));
+        let wait = || {
+            let gate = gate.clone();
+            in_thread(move || drop(gate.lock()))
+        };
+        let (computed, results) = mpsc::channel();
+        let mut earlier = try_join_all((0..MAX_COMPUTING_THREADS).map(|_| wait()));
+        // Occupy every thread, so that the request is still waiting when it is dropped.
+        {
+            let _closed = gate.lock();
+            assert!((&mut earlier).now_or_never().is_none());
+            let request = in_thread(move || computed.send(()));
+            assert!(request.now_or_never().is_none());
+        }
+        earlier.await.unwrap();
+        assert_eq!(results.recv(), Err(mpsc::RecvError));
     }
 }

@@ -4,13 +4,11 @@
 //! `KEYenv:WORKSPACE`. Requests are authorized with the storage account key, a shared access
 //! signature or an Entra ID token. ETags let us skip downloading state that hasn't changed.
 
-use std::time::SystemTime;
-
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use chrono::{DateTime, Utc};
 use gantrycd_base::cache::Digest;
 use gantrycd_inputs::project::DEFAULT_WORKSPACE;
+use jiff::Timestamp;
 use ring::hmac;
 use serde::Deserialize;
 
@@ -225,8 +223,8 @@ impl<'a> BlobContainer<'a> {
             query = format!("{signature}&{query}");
         }
         let url = format!("https://{}{path}?{query}", self.host);
-        let now = DateTime::<Utc>::from(SystemTime::now());
-        let date = now.format("%a, %d %b %Y %H:%M:%S GMT").to_string();
+        let date = Timestamp::now().strftime("%a, %d %b %Y %H:%M:%S GMT");
+        let date = date.to_string();
         let request = ServiceRequest::get(url.trim_end_matches(['?', '&']))
             .unless_etag(etag)
             .header("x-ms-date", &date)

@@ -8,7 +8,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use chrono::DateTime;
+use jiff::Timestamp;
 use parking_lot::Mutex;
 use serde_json::Value as Json;
 
@@ -58,7 +58,7 @@ fn read_expiry(answer: &Json, now: SystemTime) -> Option<SystemTime> {
 }
 
 pub(super) fn parse_time(text: &str) -> Option<SystemTime> {
-    DateTime::parse_from_rfc3339(text).ok().map(Into::into)
+    text.parse::<Timestamp>().ok()?.try_into().ok()
 }
 
 type AnyLogin = Login<Box<dyn Any + Send>>;

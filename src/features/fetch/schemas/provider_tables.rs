@@ -12,11 +12,10 @@ mod sensitive;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
 
-use chrono::{DateTime, Utc};
 use gantrycd_identity::internals::schema_names;
 use gantrycd_identity::{ProviderRules, TagScheme};
+use jiff::Timestamp;
 use serde::Deserialize as _;
 use serde_json::{Value as Json, json};
 
@@ -141,7 +140,7 @@ impl RealSchema {
             }
             return;
         }
-        let today = DateTime::<Utc>::from(SystemTime::now()).date_naive();
+        let today = Timestamp::now().strftime("%F");
         let rows = rows.iter().map(|(name, row)| format!("\"{name}\":{row}"));
         let mut table = format!(
             "{{\"provider\":{},\"version\":\"{}\",\"observed\":\"{today}\",\n\"resources\":{{\n{}\n\

@@ -9,9 +9,9 @@ use std::collections::BTreeMap;
 use std::time::SystemTime;
 
 use arcstr::ArcStr;
-use chrono::DateTime;
 use gantrycd_base::files;
 use gantrycd_identity::Address;
+use jiff::Timestamp;
 use rustc_hash::{FxHashMap, FxHashSet};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
@@ -140,10 +140,14 @@ impl PlanDocument<'_> {
         state.outputs = Some(recorded.map(|(name, _)| name.clone()).collect());
         state.output_shapes = output_reader.recorded_shapes(state.rows.unpack_all());
 
-        let made_at = DateTime::parse_from_rfc3339(&self.timestamp.get().unwrap_or_default());
+        let made_at = self
+            .timestamp
+            .get()
+            .unwrap_or_default()
+            .parse::<Timestamp>();
         let variables = self.variables.into_iter().flatten();
         let plan = SavedPlan {
-            made_at: made_at.ok().map(SystemTime::from),
+            made_at: made_at.and_then(SystemTime::try_from).ok(),
             changes,
             vanished,
             outputs,

@@ -3,11 +3,43 @@
 //! We only support RFC 3339 timestamps and durations in whole seconds. For anything else, the
 //! helpers return `None` and the result is unknown.
 
-use chrono::{DateTime, Datelike, FixedOffset, SecondsFormat, TimeDelta};
+use jiff::SignedDuration;
+use jiff::civil::DateTime;
+use jiff::fmt::strtime::BrokenDownTime;
+use jiff::fmt::temporal::Pieces;
+use jiff::tz::Offset;
 
 use super::*;
 
-type Timestamp = DateTime<FixedOffset>;
+/// A time of day and its offset from UTC. A `jiff::Timestamp` ends just before
+/// `9999-12-31T23:59:59Z`, which configurations use for "never".
+#[derive(Clone, Copy)]
+struct Timestamp {
+    local: DateTime,
+    offset: Offset,
+}
+
+impl Timestamp {
+    fn format(self, pattern: &str) -> Option<String> {
+        let mut time = BrokenDownTime::from(self.local);
+        time.set_offset(Some(self.offset));
+        time.to_string(pattern).ok()
+    }
+
+    fn is_utc(self) -> bool {
+        self.offset == Offset::UTC
+    }
+
+    fn to_rfc3339(self, uses_z: bool) -> Option<String> {
+        let is_valid = self.local.year() >= 0 && self.offset.seconds().abs() < 24 * 3600;
+        let zone = if uses_z && self.is_utc() { "Z" } else { "%:z" };
+        self.format(&format!("%FT%T{zone}")).filter(|_| is_valid)
+    }
+
+    fn since(self, other: Self) -> SignedDuration {
+        self.local.duration_since(other.local) - self.offset.duration_since(other.offset)
+    }
+}
 
 pub(super) const FUNCTIONS: &[Function] = &[
     fixed("formatdate", &[TEXT, TEXT], TEXT, |it, args| {
@@ -20,18 +52,21 @@ pub(super) const FUNCTIONS: &[Function] = &[
         let times = parse_time(&args[0]).zip(parse_time(&args[1]));
         or_unknown(
             it,
-            times.map(|(one, other)| Value::integer(one.cmp(&other) as i64)),
+            times.map(|(one, other)| Value::integer(one.since(other).signum().into())),
         )
     }),
 ];
 
 /// Parses an RFC 3339 timestamp in canonical form, without fractional seconds. Other forms are
-/// rejected because chrono and Go accept different variations.
+/// rejected because jiff and Go accept different variations.
 fn parse_time(value: &Value) -> Option<Timestamp> {
     let text = value.as_text()?;
-    let time = Timestamp::parse_from_rfc3339(text).ok()?;
-    let is_usual = time.to_rfc3339_opts(SecondsFormat::Secs, text.ends_with('Z')) == text;
-    (is_usual && time.timestamp_subsec_nanos() == 0).then_some(time)
+    let pieces = Pieces::parse(text).ok()?;
+    let time = Timestamp {
+        local: pieces.date().to_datetime(pieces.time()?),
+        offset: pieces.to_numeric_offset()?,
+    };
+    (time.to_rfc3339(text.ends_with('Z'))? == text).then_some(time)
 }
 
 fn timeadd(args: &[Value]) -> Option<Value> {
@@ -39,7 +74,7 @@ fn timeadd(args: &[Value]) -> Option<Value> {
     let duration = args[1].as_text()?;
     let sign = if duration.starts_with('-') { -1 } else { 1 };
     let parts = duration.trim_prefix(['-', '+']);
-    let mut total = TimeDelta::zero();
+    let mut total = SignedDuration::ZERO;
     for part in parts.split_inclusive(|it: char| !it.is_ascii_digit() && it != '.') {
         let mut units = [('h', 3600), ('m', 60), ('s', 1)].into_iter();
         let (count, unit) =
@@ -48,13 +83,13 @@ fn timeadd(args: &[Value]) -> Option<Value> {
             .ok()??
             .times(Number::integer(unit))?
             .as_integer()?;
-        total = total.checked_add(&TimeDelta::try_seconds(sign * seconds)?)?;
+        total = total.checked_add(SignedDuration::from_secs(sign * seconds))?;
     }
     // Go stores durations as 64-bit nanoseconds, so give up if this one would overflow.
-    total.num_nanoseconds()?;
-    time = time.checked_add_signed(total)?;
-    (!parts.is_empty() && (0..=9999).contains(&time.year()))
-        .then(|| Value::text(&time.to_rfc3339_opts(SecondsFormat::Secs, true)))
+    i64::try_from(total.as_nanos()).ok()?;
+    time.local = time.local.checked_add(total).ok()?;
+    let text = time.to_rfc3339(true)?;
+    (!parts.is_empty()).then(|| Value::text(&text))
 }
 
 fn formatdate(args: &[Value]) -> Option<Value> {
@@ -73,18 +108,15 @@ fn formatdate(args: &[Value]) -> Option<Value> {
             result.push(first);
         } else {
             length = rest.len() - rest.trim_start_matches(first).len();
-            result += &time
-                .format(translate_verb(&rest[..length], time)?)
-                .to_string();
+            result += &time.format(translate_verb(&rest[..length], time)?)?;
         }
         rest = &rest[length..];
     }
     (!is_quoted).then(|| Value::text(&result))
 }
 
-/// Translates a `formatdate` sequence such as `YYYY` into a chrono format string.
+/// Translates a `formatdate` sequence such as `YYYY` into a `strftime` format string.
 fn translate_verb(verb: &str, time: Timestamp) -> Option<&'static str> {
-    let is_utc = time.offset().local_minus_utc() == 0;
     Some(match verb {
         "YYYY" => "%Y",
         "YY" => "%y",
@@ -106,8 +138,8 @@ fn translate_verb(verb: &str, time: Timestamp) -> Option<&'static str> {
         "m" => "%-M",
         "ss" => "%S",
         "s" => "%-S",
-        "Z" if is_utc => "Z",
-        "ZZZ" if is_utc => "UTC",
+        "Z" if time.is_utc() => "Z",
+        "ZZZ" if time.is_utc() => "UTC",
         "Z" | "ZZZZZ" => "%:z",
         "ZZZ" | "ZZZZ" => "%z",
         _ => return None,
