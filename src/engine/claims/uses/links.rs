@@ -20,14 +20,14 @@ use gantrycd_identity::{IdHash, MentionKind};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
 use gantrycd_plan::uses::LinkedBlock;
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::index::ClaimIndex;
 use crate::index::keys::KeyKind;
 use crate::index::reach::{can_use_id, may_share_objects};
 use crate::model::{Ambiguity, Confidence, RowOrStack, RowRef, Timing};
 use crate::uses::configured::ConfiguredUses;
-use crate::uses::names::{NameOwner, NameUse, find_named_objects};
+use crate::uses::names::{NameOwner, NameUse, choose_named_objects, list_objects_named};
 use crate::uses::references::as_user;
 use crate::uses::users::{
     User, object_of, rate_id_argument, rate_id_mention, users_of, users_of_name,
@@ -239,6 +239,8 @@ pub fn links_by_ids(
     is_wanted: impl Fn(IdHash) -> bool,
 ) -> Vec<Link> {
     let mut links = Vec::new();
+    // Many stacks mention the same common names, so list the objects with each name only once.
+    let mut by_name = FxHashMap::<_, Vec<_>>::default();
     for &stack in stacks {
         let facts = claims.facts(stack);
         let rows = facts.ids.mentions.iter();
@@ -250,7 +252,10 @@ pub fn links_by_ids(
             let Some(used) = NameUse::in_user(&user).filter(|it| is_wanted(it.mention.id)) else {
                 continue;
             };
-            for (owner, confidence) in find_named_objects(claims, &used, configured) {
+            let id = used.mention.id;
+            let list = || list_objects_named(claims, id, configured).collect();
+            let named = by_name.entry(id).or_insert_with(list).iter().copied();
+            for (owner, confidence) in choose_named_objects(claims, &used, named, configured) {
                 let user = user.clone().with_confidence(confidence);
                 links.extend(to_link(
                     claims,
@@ -259,7 +264,6 @@ pub fn links_by_ids(
                     owner.block.is_some(),
                 ));
             }
-            let id = used.mention.id;
             let owners = claims.keys[KeyKind::Id].providers(id.into());
             for owner in owners.iter().filter(|_| used.mention.is_id()) {
                 let facts = claims.facts(owner.stack);

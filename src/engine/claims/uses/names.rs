@@ -161,11 +161,21 @@ pub(crate) fn find_named_objects<'a>(
     used: &NameUse,
     configured: &'a ConfiguredUses,
 ) -> Vec<(NameOwner<'a>, Confidence)> {
+    let named = list_objects_named(claims, used.mention.id, configured);
+    choose_named_objects(claims, used, named, configured)
+}
+
+/// Like [`find_named_objects`], given the objects that [have the name](list_objects_named).
+pub(crate) fn choose_named_objects<'a>(
+    claims: &ClaimIndex,
+    used: &NameUse,
+    named: impl Iterator<Item = NameOwner<'a>>,
+    configured: &ConfiguredUses,
+) -> Vec<(NameOwner<'a>, Confidence)> {
     let mut best = None;
     let mut winners = Vec::new();
-    let known = list_objects_named(claims, used.mention.id, configured);
     let has_too_many_owners = has_too_many_owners(claims, used.mention.id);
-    for owner in known.filter(|it| !has_too_many_owners || it.name.form != NameForm::Generated) {
+    for owner in named.filter(|it| !has_too_many_owners || it.name.form != NameForm::Generated) {
         let Some((rank, confidence)) = rank_candidate(claims, used, &owner, configured) else {
             continue;
         };
