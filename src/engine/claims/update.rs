@@ -156,7 +156,8 @@ fn list_shared_objects(claims: &ClaimIndex, changed: &SortedEntries) -> BTreeSet
     keys.into_iter().collect()
 }
 
-/// Lists the objects that a changed row destroys, replaces or renames in either version of its stack.
+/// Lists the objects that a changed row destroys, replaces or renames in either version of its
+/// stack.
 fn list_removed_objects(change: &FactsChange) -> impl Iterator<Item = ObjectKey> {
     let (old, new) = (change.old.as_deref(), change.new.as_deref());
     let versions = [(old, new), (new, old)].into_iter();

@@ -1,12 +1,13 @@
-//! Lists the *keys* that each stack provides and uses, and keeps the one index over all of them up to
-//! date.
+//! Lists the *keys* that each stack provides and uses, and keeps the one index over all of them up
+//! to date.
 //!
-//! A key is the hash of anything by which two stacks can be related: a bucket's ARN, a role's name, a
-//! table's routes or an output. To find who provides or uses something, look up its key under the
+//! A key is the hash of anything by which two stacks can be related: a bucket's ARN, a role's name,
+//! a table's routes or an output. To find who provides or uses something, look up its key under the
 //! right [`KeyKind`], and confirm each entry against that stack's facts.
 //!
-//! A name with holes, or a tag that is only in the code, has no hash to look up. It is found through
-//! its [type](KeyKind::Type), so that only the few stacks with such blocks have to be evaluated.
+//! A name with holes, or a tag that is only in the code, has no hash to look up. It is found
+//! through its [type](KeyKind::Type), so that only the few stacks with such blocks have to be
+//! evaluated.
 
 use std::hash::{BuildHasher, Hash};
 use std::ops::Index;
@@ -24,8 +25,8 @@ use crate::index::facts::StackFacts;
 use crate::index::packed_uses::{PackedUses, UseKey};
 use crate::index::table::{ClaimEntry, ClaimTable, SortedEntries, object_hash};
 
-/// What a key identifies. An entry's `row` is a resource instance, unless its kind says that it is a
-/// position in one of the lists in [`StackFacts`].
+/// What a key identifies. An entry's `row` is a resource instance, unless its kind says that it is
+/// a position in one of the lists in [`StackFacts`].
 #[derive(Clone, Copy)]
 pub(crate) enum KeyKind {
     /// An identity. Resources provide it, and data sources use it.
@@ -42,8 +43,9 @@ pub(crate) enum KeyKind {
     Mention,
     /// The ID that a new data source asks for, by its position in `new_reads`.
     NewRead,
-    /// A name that must be unique within a scope. A resource in a known scope provides the last part of
-    /// its ID, or its slot without the scope. The others use it, by their position in `unscoped_names`.
+    /// A name that must be unique within a scope. A resource in a known scope provides the last
+    /// part of its ID, or its slot without the scope. The others use it, by their position in
+    /// `unscoped_names`.
     UniqueName,
     /// The name of an output that is read from a state with an unknown address, by its position in
     /// `possible_reads`. The key of `None` stands for any output.
@@ -115,8 +117,8 @@ struct Keys<'a> {
 }
 
 impl<'a> Keys<'a> {
-    /// Lists a stack's keys of one kind. Those that mean the same in `other`, which is another version of
-    /// the stack, may be left out.
+    /// Lists a stack's keys of one kind. Those that mean the same in `other`, which is another
+    /// version of the stack, may be left out.
     fn list(kind: KeyKind, facts: &'a StackFacts, other: Option<&StackFacts>) -> Vec<ClaimEntry> {
         let mut keys = Self {
             facts,

@@ -1,7 +1,7 @@
 //! Finds the stacks that have resources or data sources of a type, without evaluating any of them.
 //!
-//! A block is also listed under the type that its lookup finds, or that it is found as: `data "aws_subnets"` uses `aws_subnet`,
-//! and `aws_default_vpc` provides `aws_vpc`.
+//! A block is also listed under the type that its lookup finds, or that it is found as: `data
+//! "aws_subnets"` uses `aws_subnet`, and `aws_default_vpc` provides `aws_vpc`.
 
 use std::collections::BTreeSet;
 

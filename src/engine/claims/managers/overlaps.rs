@@ -149,7 +149,8 @@ impl<'a> KeyUsers<'a> {
     }
 }
 
-/// Recomputes the overlaps of the `changed` keys, and returns those whose overlaps are different now.
+/// Recomputes the overlaps of the `changed` keys, and returns those whose overlaps are different
+/// now.
 pub(crate) fn update_overlaps(claims: &mut ClaimIndex, changed: &ChangedKeys) -> Vec<OverlapKey> {
     // A changed key must be examined if several stacks use it, or if it had an overlap before.
     let old_keys = changed.old.iter().map(|entry| entry.hash.into());

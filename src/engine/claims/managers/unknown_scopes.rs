@@ -63,8 +63,8 @@ struct NameUser<'a> {
 /// The stacks that use each [`NewName::key`], sorted.
 type NameUsers<'a> = FxHashMap<u64, Vec<NameUser<'a>>>;
 
-/// The users of each name with an unknown scope. Many stacks can share a name, so each is only looked up
-/// once.
+/// The users of each name with an unknown scope. Many stacks can share a name, so each is only
+/// looked up once.
 pub struct UnscopedNames<'a> {
     claims: &'a ClaimIndex,
     users: NameUsers<'a>,
@@ -165,8 +165,8 @@ fn list_names(facts: &StackFacts) -> impl Iterator<Item = (&NewName, &ScopeKey)>
     names.filter_map(|it| Some((it, it.missing_scope.as_ref()?)))
 }
 
-/// Lists the resources that take `name` in some scope after their next apply, in `only` one stack or in
-/// all. A slot in a known scope has no address.
+/// Lists the resources that take `name` in some scope after their next apply, in `only` one stack
+/// or in all. A slot in a known scope has no address.
 fn list_users<'a>(
     claims: &'a ClaimIndex,
     name: &'a NewName,

@@ -139,7 +139,8 @@ impl ConfiguredUses {
             .filter(|(_, it, _)| !it.is_applied)
     }
 
-    /// Like [`Self::names_with`], but includes the names that are [applied](WrittenInstance::is_applied).
+    /// Like [`Self::names_with`], but includes the names that are
+    /// [applied](WrittenInstance::is_applied).
     pub(crate) fn written_names_with(
         &self,
         id: IdHash,

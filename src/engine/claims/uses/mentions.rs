@@ -98,8 +98,8 @@ pub fn is_linked_by_state(claims: &ClaimIndex, stack: StackId) -> bool {
         || ids.any(|id| rows_mentioning(claims, id).any(|(user, _)| user.stack != stack))
 }
 
-/// Returns the keys of the losses that are relevant to `stacks`: those they cause, and those of IDs,
-/// names or aliases that they may use.
+/// Returns the keys of the losses that are relevant to `stacks`: those they cause, and those of
+/// IDs, names or aliases that they may use.
 pub(crate) fn loss_keys_of(
     claims: &ClaimIndex,
     stacks: impl Iterator<Item = StackId>,

@@ -1,5 +1,5 @@
-//! Writes a JSON document that is too large to keep in memory. Output is escaped and redacted line by
-//! line, so the document is passed on some whole lines at a time.
+//! Writes a JSON document that is too large to keep in memory. Output is escaped and redacted line
+//! by line, so the document is passed on some whole lines at a time.
 
 use std::io::{self, Write};
 use std::mem;

@@ -64,8 +64,8 @@ pub fn search(
     hits
 }
 
-/// A stack's searchable strings in lowercase, each with its row. Rows are stored in a packed form, so
-/// keeping these saves each search from unpacking them.
+/// A stack's searchable strings in lowercase, each with its row. Rows are stored in a packed form,
+/// so keeping these saves each search from unpacking them.
 #[derive(Default)]
 struct Terms {
     addresses: Vec<(RowId, Box<str>)>,

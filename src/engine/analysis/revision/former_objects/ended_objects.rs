@@ -187,8 +187,8 @@ fn list_ended_names<'a>(
     let mut ended = EndedNames::new();
     for (instance, name) in old.argument_ids().written_names() {
         let address = &instance.block.address;
-        // State may show that another object has taken the name, or that no object in an unread module
-        // ever had it. It can't confirm a guess.
+        // State may show that another object has taken the name, or that no object in an unread
+        // module ever had it. It can't confirm a guess.
         if !is_kept(name)
             && (matches!(name.form, NameForm::Guessed { .. })
                 || in_state.contains(&name.id) == instance.is_applied)

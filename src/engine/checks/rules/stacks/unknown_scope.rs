@@ -96,8 +96,8 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut marked = BTreeMap::<StackId, Vec<&TypedBlock>>::new();
     for block in &blocks {
         // Try the proven names first, because they also cover state, and settings that have no name
-        // of their own. More than the scope may be unknown, though, so fall back to comparing the names
-        // in the configuration.
+        // of their own. More than the scope may be unknown, though, so fall back to comparing the
+        // names in the configuration.
         let finding = match find_typed_collision(snapshot, &names, block) {
             Some(collision) => {
                 let finding = ScopeWording::new(snapshot, &collision, &taken).finding_at(block);

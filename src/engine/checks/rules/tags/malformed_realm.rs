@@ -250,8 +250,8 @@ struct MalformedRealm {
 }
 
 impl MalformedRealm {
-    /// Validates a realm and returns the problem, if any. If it has holes, only the text around them is
-    /// checked.
+    /// Validates a realm and returns the problem, if any. If it has holes, only the text around
+    /// them is checked.
     fn find(scheme: &TagScheme, partial: &PartialText, origin: &ValueOrigin) -> Option<Self> {
         let realm = partial.as_whole_text();
         let text = match realm {

@@ -36,8 +36,8 @@ struct NamedResource<'a> {
     name: &'a WrittenName,
 }
 
-/// Returns a finding if a resource in another stack may have the same name as the newly typed `block`.
-/// `taken` contains the scope values that the settings already use.
+/// Returns a finding if a resource in another stack may have the same name as the newly typed
+/// `block`. `taken` contains the scope values that the settings already use.
 pub(super) fn check(
     snapshot: &Snapshot,
     block: &TypedBlock,
@@ -60,8 +60,8 @@ pub(super) fn check(
     None
 }
 
-/// Finds a resource in another stack that may have the same name as `own`. If there are several, the one
-/// with the fewest unknown parts wins.
+/// Finds a resource in another stack that may have the same name as `own`. If there are several,
+/// the one with the fewest unknown parts wins.
 fn find_other<'a>(
     snapshot: &'a Snapshot,
     block: &TypedBlock,
