@@ -57,10 +57,11 @@ pub const CHANGES: &[GrowingShape] = &[
         ("breaks-reader", |n| n - 1),
         with_partly_known_states,
     ),
+    // The report shows all environments as one problem, at the module's edited line.
     shape(
         "a queue renamed in a shared module",
         &[Usage::Since],
-        ("breaks-reader", |n| n / 2),
+        ("breaks-reader", |_| 1),
         with_shared_queue_module,
     ),
     // One-line blocks have no lines in common, so the whole file is a single hunk of the diff.
