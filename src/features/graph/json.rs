@@ -47,9 +47,9 @@ impl Serialize for Field<'_> {
     }
 }
 
-/// Builds the JSON that the HTML page and the JSON format have in common. Each `cycle` field is an
-/// index into `cycles`, and a line's `duplicates` and `overlaps` are indices into the top-level
-/// arrays of the same name.
+/// Builds the JSON that the HTML page and the JSON format have in common. Each adds its own
+/// `dependencies`. A `cycle` field is an index into `cycles`, and a line's `duplicates` and
+/// `overlaps` are indices into the top-level arrays of the same name.
 pub(super) fn graph_json(graph: &Graph) -> Value {
     let stacks = (0..graph.stacks.len()).map(|at| stack_json(graph, at));
     let duplicates = graph.duplicates.iter().map(|it| duplicate_json(graph, it));
