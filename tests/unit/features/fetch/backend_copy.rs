@@ -138,7 +138,7 @@ fn variables_and_locals_in_a_backend_are_replaced_by_their_values() {
     "#};
     let expected = r#"backend.tf.json: {"terraform":{"backend":{"gcs":{"credentials":"ROOT/x","prefix":"dev/x"}}}}"#;
     let copied = copy(&format!("{text}#- terraform.tfvars\nenv = \"dev\"\n")).unwrap();
-    assert!(copied.ends_with(expected), "{copied}");
+    assert!(copied.starts_with(expected), "{copied}");
     // Without a value for `env`, the backend can't be evaluated.
     assert_eq!(copy(text), None);
 }
