@@ -104,7 +104,7 @@ pub(super) fn run(arguments: &GraphArgs) -> Result<ExitCode, String> {
             let with_path = |error| format!("{}: {error}", file.display());
             gantrycd_base::files::write_with(file, write).map_err(with_path)?;
         }
-        // Only JSON can be too large to keep in memory, and it is escaped already.
+        // JSON is by far the largest format, and is already escaped, so stream it.
         None if arguments.format() == GraphFormat::Json => super::print_with(write)?,
         None => super::print(&graph.render(arguments.format(), &arguments.links))?,
     }

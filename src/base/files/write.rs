@@ -68,8 +68,8 @@ pub fn move_into_place(new: NamedTempFile, path: &Path) -> io::Result<()> {
     fs::rename(&finished, path).inspect_err(|_| _ = fs::remove_file(&finished))
 }
 
-/// Writes a temporary file next to `file`, with the same permissions and, if possible,
-/// the same owner. Pass the result to [`move_into_place`] to replace the original.
+/// Writes a temporary file next to `file`, with the same permissions and, if possible, the same
+/// owner. Pass the result to [`move_into_place`] to replace the original.
 pub fn create_replacement(
     file: &Path,
     write: impl FnOnce(&mut dyn Write) -> io::Result<()>,

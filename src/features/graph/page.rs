@@ -82,9 +82,9 @@ pub(super) fn render(graph: &Graph, links: &str) -> String {
     )
 }
 
-/// Describes the dependencies, each with the `total` of its references and the number that are
-/// `to_objects` rather than to a state. If there are too many, those with the most only keep their
-/// first ones.
+/// Describes the dependencies for the page. `total` counts a dependency's references, and
+/// `to_objects` leaves out those to a state. If the graph has too many references, the longest
+/// lists are truncated.
 fn list_dependencies(graph: &Graph) -> Value {
     let count = |it: &GraphDependency| it.reads.len() + it.uses.len();
     let count_all = |limit| {

@@ -240,11 +240,11 @@ impl Hunk {
             old: list_line_starts(old, self.old),
             new: list_line_starts(new, self.new),
         });
-        let position = lines.old.partition_point(|start| *start <= offset);
-        let line = position.checked_sub(1).and_then(|it| lines.new.get(it));
-        *line
-            .filter(|_| lines.old.len() == lines.new.len())
-            .unwrap_or(&self.new.start)
+        let started = lines.old.partition_point(|start| *start <= offset);
+        match started.checked_sub(1) {
+            Some(line) if lines.old.len() == lines.new.len() => lines.new[line],
+            _ => self.new.start,
+        }
     }
 }
 

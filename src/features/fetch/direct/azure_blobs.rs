@@ -223,8 +223,8 @@ impl<'a> BlobContainer<'a> {
             query = format!("{signature}&{query}");
         }
         let url = format!("https://{}{path}?{query}", self.host);
-        let date = Timestamp::now().strftime("%a, %d %b %Y %H:%M:%S GMT");
-        let date = date.to_string();
+        let now = Timestamp::now();
+        let date = now.strftime("%a, %d %b %Y %H:%M:%S GMT").to_string();
         let request = ServiceRequest::get(url.trim_end_matches(['?', '&']))
             .unless_etag(etag)
             .header("x-ms-date", &date)
