@@ -90,7 +90,7 @@ runs:
       run: bash "$GITHUB_ACTION_PATH/.github/action/copy-sources"
     - name: Restore the binary
       if: steps.install.outputs.needs-build && steps.cache.outputs.restore-binary
-      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      uses: actions/cache/restore@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
       with:
         path: ${{ steps.sources.outputs.directory }}
         key: ${{ steps.sources.outputs.key }}
@@ -106,13 +106,13 @@ runs:
     # The binary is saved before `refresh`, which runs programs of the repository.
     - name: Save the binary
       if: steps.build.outputs.is-new && steps.cache.outputs.save
-      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      uses: actions/cache/save@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
       with:
         path: ${{ steps.sources.outputs.directory }}
         key: ${{ steps.sources.outputs.key }}
     - name: Restore the cache
       if: steps.cache.outputs.key
-      uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      uses: actions/cache/restore@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
       with:
         path: ${{ steps.cache.outputs.directory }}
         key: ${{ steps.cache.outputs.key }}
@@ -142,7 +142,7 @@ runs:
         CACHE_DIRECTORY: ${{ steps.cache.outputs.directory }}
     - name: Save the cache
       if: always() && steps.cache.outputs.key && steps.cache.outputs.save && steps.check.outputs.save
-      uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+      uses: actions/cache/save@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
       with:
         path: ${{ steps.cache.outputs.directory }}
         key: ${{ steps.cache.outputs.key }}
