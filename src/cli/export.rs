@@ -13,31 +13,31 @@ use gantrycd_claims::{Duplicate, RowRef, StackDependency};
 use gantrycd_inputs::state::{merge_objects, resource_json, resource_order};
 use gantrycd_plan::Stack;
 use gantrycd_views::report::json::{
-    FORMAT_VERSION, dependency_object_json, format_json, location_json, row_name_json, state_json,
+    Document, FORMAT_VERSION, Field, dependency_object_json, location_json, row_name_json,
+    state_json, write_json,
 };
 use gantrycd_views::report::{Markup, ResourceReport, describe_dependency, row_name};
 use serde_json::{Value, json};
 
-use super::{OutputFormat, OutputSyntax, WorkspaceArgs};
+use super::{OutputFormat, WorkspaceArgs};
 
 pub(super) fn run(args: &WorkspaceArgs) -> Result<ExitCode, String> {
     let read = super::load_workspace(&args.path)?;
     super::warn_unreadable_states(&read.snapshot);
-    let (syntax, text) = match args.format {
-        OutputFormat::Json => (
-            OutputSyntax::Json,
-            format_json(&export_json(&read.snapshot)),
-        ),
-        OutputFormat::Text => (OutputSyntax::Text, render_text(&read.snapshot)),
-    };
-    let redaction = read.snapshot.stacks.redaction();
-    super::print_as(syntax, &redaction.apply(text))?;
+    let snapshot = &read.snapshot;
+    let redaction = snapshot.stacks.redaction();
+    match args.format {
+        OutputFormat::Json => {
+            super::print_with(|out| write_json(export_json(snapshot), redaction, out))?;
+        }
+        OutputFormat::Text => super::print(&redaction.apply(render_text(snapshot)))?,
+    }
     Ok(ExitCode::SUCCESS)
 }
 
-fn export_json(snapshot: &Snapshot) -> Value {
+fn export_json(snapshot: &Snapshot) -> Document<'_> {
     let stacks = snapshot.stacks.plan_all();
-    let stacks = stacks.map(|stack| stack_json(snapshot, stack));
+    let stacks = stacks.map(|stack| stack_json(snapshot, &stack.temporary()));
     let duplicates = recorded_duplicates(snapshot).map(|(group, rows)| {
         let claims = rows.iter();
         json!({
@@ -56,12 +56,12 @@ fn export_json(snapshot: &Snapshot) -> Value {
         });
         merge_objects([fields, dependency_object_json(snapshot, dependency)])
     });
-    json!({
-        "version": FORMAT_VERSION,
-        "stacks": stacks.collect::<Vec<_>>(),
-        "duplicates": duplicates.collect::<Vec<_>>(),
-        "dependencies": dependencies.collect::<Vec<_>>(),
-    })
+    Document::from([
+        ("version", Field::Built(FORMAT_VERSION.into())),
+        ("stacks", Field::list(stacks)),
+        ("duplicates", Field::list(duplicates)),
+        ("dependencies", Field::list(dependencies)),
+    ])
 }
 
 fn stack_json(snapshot: &Snapshot, stack: &Stack) -> Value {

@@ -17,7 +17,7 @@ use std::iter::zip;
 
 use gantrycd_analysis::{Snapshot, configured_uses};
 use gantrycd_checks::{Finding, Severity};
-use gantrycd_claims::{Harm, all_links};
+use gantrycd_claims::{Harm, links_from};
 use gantrycd_identity::replacement::{ArgumentTrait, ValueDigest};
 use gantrycd_inputs::project::StackId;
 use gantrycd_inputs::state::OutputShape;
@@ -107,7 +107,11 @@ pub fn affected_stack_is_still_named_without_state(case: &CaseRun) -> Violations
         // This case has no explicit base revision, and many such cases only record the dependency
         // in their state. Keep just the pairs whose dependency is also in the configuration.
         let base = without_states.edit.analyze_base();
-        let links = all_links(&base.claims, configured_uses(&base));
+        let links = links_from(
+            &base.claims,
+            &base.claims.stack_ids(),
+            configured_uses(&base),
+        );
         pairs.retain(|pair| {
             links
                 .iter()

@@ -96,6 +96,13 @@ impl ClaimIndex {
         self.stacks.values().map(|facts| &**facts)
     }
 
+    /// The IDs of all stacks, sorted.
+    pub fn stack_ids(&self) -> Vec<StackId> {
+        let mut stacks = Vec::from_iter(self.all_facts().map(|it| it.id));
+        stacks.sort_unstable();
+        stacks
+    }
+
     pub fn shared_facts(&self, stack: StackId) -> Option<Arc<StackFacts>> {
         self.stacks.get(&stack).cloned()
     }

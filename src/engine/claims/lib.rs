@@ -81,8 +81,8 @@ pub use reads::searches::{
 pub use update::{shared_keys, update_index};
 pub use uses::configured::ConfiguredUses;
 pub use uses::links::{
-    Link, LinkEnd, all_links, links_between, links_by_ids, links_from, links_to_blocks,
-    links_to_row, links_to_stack,
+    Link, LinkEnd, links_between, links_by_ids, links_from, links_to_blocks, links_to_row,
+    links_to_stack,
 };
 pub use uses::mentions::{
     blocks_object_deletion, harmed_users, has_successor, is_bound_to, is_held_by,

@@ -5,19 +5,14 @@
 //! (`owner`), the objects that several stacks manage (`duplicates`), other conflicts between
 //! resources (`overlaps`), and the breaking changes that the next applies would cause (`harms`).
 
-mod lines;
-
-use std::collections::BTreeMap;
-
 use gantrycd_checks::Finding;
-use gantrycd_claims::{Duplicate, LinkEnd, RowOrStack, is_broken};
+use gantrycd_claims::{Duplicate, Link, LinkEnd, RowOrStack, is_broken};
 use gantrycd_inputs::state::merge_objects;
 use gantrycd_views::report::MissingOwner;
 use gantrycd_views::report::json::{
-    FORMAT_VERSION, dependency_object_json, location_json, timed_state_json,
+    Document, FORMAT_VERSION, Field, dependency_object_json, location_json, timed_state_json,
 };
 use gantrycd_views::report::uses::{link_object_json, locate_end};
-use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
 use super::neighbors::node_id;
@@ -25,33 +20,11 @@ use super::overlaps::overlap_json;
 use super::unowned_readers::UnownedReader;
 use super::{DuplicateLine, Graph, GraphDependency, timing_name};
 
-pub(super) use lines::write_json;
-
-/// A field of the JSON document.
-pub(super) enum Field<'a> {
-    Built(Value),
-    /// A large workspace has a million references, so each dependency is only built while it is
-    /// being written.
-    Dependencies(&'a Graph<'a>),
-}
-
-impl Serialize for Field<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        match self {
-            Self::Built(value) => value.serialize(serializer),
-            Self::Dependencies(graph) => {
-                let all = graph.dependencies.iter();
-                serializer.collect_seq(all.map(|it| dependency_json(graph, it, usize::MAX)))
-            }
-        }
-    }
-}
-
 /// Builds the JSON that the HTML page and the JSON format have in common. Each adds its own
 /// `dependencies`. A `cycle` field is an index into `cycles`, and a line's `duplicates` and
 /// `overlaps` are indices into the top-level arrays of the same name.
-pub(super) fn graph_json(graph: &Graph) -> Value {
-    let stacks = (0..graph.stacks.len()).map(|at| stack_json(graph, at));
+pub(super) fn graph_json<'a>(graph: &'a Graph) -> Document<'a> {
+    let stacks = (0..graph.stacks.len()).map(move |at| stack_json(graph, at));
     let duplicates = graph.duplicates.iter().map(|it| duplicate_json(graph, it));
     let overlaps = graph.overlaps.iter().map(|it| overlap_json(graph, it));
     let (lines, overlap_lines): (Vec<_>, Vec<_>) = graph
@@ -62,29 +35,33 @@ pub(super) fn graph_json(graph: &Graph) -> Value {
         let stacks = line.stacks.map(|stack| graph.name(stack));
         json!({ "stacks": stacks, "duplicates": line.duplicates, "overlaps": line.overlaps })
     };
-    json!({
-        "version": FORMAT_VERSION,
-        "harms": Vec::from_iter(graph.harms.iter().map(|it| harm_json(graph, it))),
-        "stacks": stacks.collect::<Vec<_>>(),
-        "duplicates": duplicates.collect::<Vec<_>>(),
-        "duplicate_lines": Vec::from_iter(lines.into_iter().map(line_json)),
-        "overlaps": overlaps.collect::<Vec<_>>(),
-        "overlap_lines": Vec::from_iter(overlap_lines.into_iter().map(line_json)),
-        "cycles": graph.cycles,
-        "left_out": graph.left_out,
-    })
+    let harms = graph.harms.iter().map(|it| harm_json(graph, it));
+    let list_lines = |lines: Vec<_>| Field::Built(lines.into_iter().map(line_json).collect());
+    Document::from([
+        ("version", Field::Built(FORMAT_VERSION.into())),
+        ("harms", Field::list(harms)),
+        ("stacks", Field::list(stacks)),
+        ("duplicates", Field::list(duplicates)),
+        ("duplicate_lines", list_lines(lines)),
+        ("overlaps", Field::list(overlaps)),
+        ("overlap_lines", list_lines(overlap_lines)),
+        ("cycles", Field::Built(json!(graph.cycles))),
+        ("left_out", Field::Built(graph.left_out.into())),
+    ])
 }
 
 /// Builds the complete JSON document, which extends [`graph_json`] with the dependencies and the
 /// parts that the HTML page doesn't show.
-pub(super) fn document_json<'a>(graph: &'a Graph) -> BTreeMap<String, Field<'a>> {
-    let readers = graph.unowned_readers();
-    let readers: Vec<_> = readers.iter().map(|it| reader_json(graph, it)).collect();
-    let further = json!({ "readers_without_owner": readers, "coverage": graph.coverage });
-    let mut fields = BTreeMap::from([("dependencies".to_owned(), Field::Dependencies(graph))]);
-    if let Value::Object(built) = merge_objects([graph_json(graph), further]) {
-        fields.extend(built.into_iter().map(|(name, it)| (name, Field::Built(it))));
-    }
+pub(super) fn document_json<'a>(graph: &'a Graph) -> Document<'a> {
+    let readers = graph.unowned_readers().iter();
+    let readers = readers.map(|it| reader_json(graph, it));
+    let dependencies = list_dependencies(graph, usize::MAX).map(|(_, json)| json);
+    let mut fields = graph_json(graph);
+    fields.extend([
+        ("dependencies", Field::list(dependencies)),
+        ("readers_without_owner", Field::list(readers)),
+        ("coverage", Field::Built(json!(graph.coverage))),
+    ]);
     fields
 }
 
@@ -131,17 +108,41 @@ fn stack_json(graph: &Graph, at: usize) -> Value {
     })
 }
 
-/// Describes a dependency with its first `limit` references.
-pub(super) fn dependency_json(graph: &Graph, dependency: &GraphDependency, limit: usize) -> Value {
+/// Describes each dependency with its first `limit` references, or with at least one of its reads.
+pub(super) fn list_dependencies<'a>(
+    graph: &'a Graph,
+    limit: usize,
+) -> impl Iterator<Item = (&'a GraphDependency, Value)> {
+    let by_reader = graph.dependencies.chunk_by(|a, b| a.reader == b.reader);
+    by_reader.flat_map(move |dependencies| {
+        let reader = graph.stacks[dependencies[0].reader].stack;
+        let uses = (limit > 0).then(|| graph.references.uses_by_owner(reader));
+        let mut uses = uses.unwrap_or_default();
+        dependencies.iter().map(move |it| {
+            let uses = uses
+                .remove(&graph.stacks[it.owner].stack)
+                .unwrap_or_default();
+            (it, dependency_json(graph, it, &uses, limit.max(1)))
+        })
+    })
+}
+
+fn dependency_json(
+    graph: &Graph,
+    dependency: &GraphDependency,
+    uses: &[Link],
+    limit: usize,
+) -> Value {
+    let claims = graph.references.claims;
     let objects = dependency.reads.iter().map(|read| {
         let fields = json!({
-            "when": timing_name(read.timing.unless_harmful(is_broken(graph.claims, read))),
+            "when": timing_name(read.timing.unless_harmful(is_broken(claims, read))),
             "reader": row_json(graph, read.reader),
             "owner": row_json(graph, read.owner),
         });
         merge_objects([fields, dependency_object_json(graph.snapshot, read)])
     });
-    let uses = dependency.uses.iter().map(|used| {
+    let uses = uses.iter().map(|used| {
         let fields = json!({
             "when": timing_name(used.timing),
             "reader": end_json(graph, &used.user),

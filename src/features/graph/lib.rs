@@ -17,6 +17,7 @@ mod mermaid;
 mod neighbors;
 mod overlaps;
 mod page;
+mod references;
 mod selection;
 mod svg;
 mod unowned_readers;
@@ -26,16 +27,17 @@ use std::io::{self, Write};
 use std::sync::OnceLock;
 
 use clap::ValueEnum;
-use gantrycd_analysis::{Snapshot, configured_uses, second_matches};
+use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::count_noun;
 use gantrycd_checks::{self as checks, CheckRunner, Finding};
-use gantrycd_claims::{ClaimIndex, Conflict, Duplicate, Link, StackDependency, Timing, all_links};
+use gantrycd_claims::{Conflict, Duplicate, StackDependency, Timing};
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Stack;
-use gantrycd_views::report;
+use gantrycd_views::report::{self, json::write_json};
 use gantrycd_views::setup::{Advisor, CoverageReport};
 use serde::{Deserialize, Serialize};
 
+use references::{References, ReferencesByEdge, UseCounts};
 use unowned_readers::UnownedReader;
 
 pub use page::DEFAULT_LINKS;
@@ -79,7 +81,7 @@ const MAX_FULLY_JOINED: usize = 6;
 /// and selection.
 pub struct Graph<'a> {
     snapshot: &'a Snapshot,
-    claims: &'a ClaimIndex,
+    references: References<'a>,
     /// The findings for breaking changes that involve one of the graph's stacks, most severe first.
     pub(crate) harms: Vec<Finding>,
     /// The nodes, sorted by stack name.
@@ -128,24 +130,22 @@ pub struct GraphDependency {
     pub(crate) reads: Vec<StackDependency>,
     /// The looser links to the owner's objects, such as an ID or name in an attribute. An edge that
     /// only has these doesn't imply an apply order, and isn't part of any cycle.
-    pub(crate) uses: Vec<Link>,
+    pub(crate) uses: UseCounts,
 }
 
 impl GraphDependency {
     /// Returns the edge's label, such as `3` (for reads alone), `2 uses` or
     /// `3 reads, 2 uses, 1 possible use`.
     fn label(&self) -> String {
-        if self.uses.is_empty() {
+        let UseCounts {
+            total, possible, ..
+        } = self.uses;
+        if total == 0 {
             return self.reads.len().to_string();
         }
-        let possible = self
-            .uses
-            .iter()
-            .filter(|it| it.confidence.is_possible())
-            .count();
         let counts = [
             (self.reads.len(), "read"),
-            (self.uses.len() - possible, "use"),
+            (total - possible, "use"),
             (possible, "possible use"),
         ];
         let counts = counts.into_iter().filter(|(count, _)| *count > 0);
@@ -156,18 +156,13 @@ impl GraphDependency {
     }
 
     fn is_only_possible(&self) -> bool {
-        self.reads.is_empty() && self.uses.iter().all(|it| it.confidence.is_possible())
+        self.reads.is_empty() && self.uses.possible == self.uses.total
     }
 
     fn is_recorded(&self) -> bool {
-        let timings = self.reads.iter().map(|read| read.timing);
-        let mut timings = timings.chain(self.uses.iter().map(|used| used.timing));
-        timings.any(Timing::is_recorded)
+        self.uses.is_recorded || self.reads.iter().any(|read| read.timing.is_recorded())
     }
 }
-
-/// The `reads` and `uses` of each [`GraphDependency`], keyed by reader and owner.
-type DependenciesByPair = BTreeMap<(StackId, StackId), (Vec<StackDependency>, Vec<Link>)>;
 
 /// An edge between two stacks that manage the same objects, or whose resources otherwise conflict.
 #[derive(Debug)]
@@ -195,7 +190,12 @@ impl<'a> Graph<'a> {
         };
         let claims = elsewhere.unwrap_or(&snapshot.claims);
         let node_id = |stack| neighbors::node_id(snapshot, stack);
-        let reads = select_dependencies(snapshot, claims, selection);
+        let references = References {
+            snapshot,
+            claims,
+            selection: selection.clone(),
+        };
+        let reads = references.by_edge();
         let groups = claims.duplicates.values().map(|it| &**it).filter(|group| {
             group.claimants().across_stacks && selection.includes_realm(group.key.realm.as_ref())
         });
@@ -214,7 +214,7 @@ impl<'a> Graph<'a> {
 
         let mut graph = Self {
             snapshot,
-            claims,
+            references,
             harms: Vec::new(),
             left_out,
             stacks: selected
@@ -247,14 +247,14 @@ impl<'a> Graph<'a> {
     /// Fails if `out` does.
     pub fn write(&self, format: GraphFormat, links: &str, out: &mut dyn Write) -> io::Result<()> {
         let redaction = self.snapshot.stacks.redaction();
-        let mut write = |text| out.write_all(redaction.apply(text).as_bytes());
-        match format {
-            GraphFormat::Dot => write(dot::render(self)),
-            GraphFormat::Mermaid => write(mermaid::render(self)),
-            GraphFormat::Json => json::write_json(&json::document_json(self), write),
-            GraphFormat::Svg => write(svg::render(self)),
-            GraphFormat::Html => write(page::render(self, links)),
-        }
+        let text = match format {
+            GraphFormat::Dot => dot::render(self),
+            GraphFormat::Mermaid => mermaid::render(self),
+            GraphFormat::Json => return write_json(json::document_json(self), redaction, out),
+            GraphFormat::Svg => svg::render(self),
+            GraphFormat::Html => page::render(self, links),
+        };
+        out.write_all(redaction.apply(text).as_bytes())
     }
 
     /// Returns what [`Self::write`] writes.
@@ -270,8 +270,8 @@ impl<'a> Graph<'a> {
             .ok()
     }
 
-    fn add_dependencies(&mut self, pairs: DependenciesByPair) {
-        for ((reader, owner), (mut reads, uses)) in pairs {
+    fn add_dependencies(&mut self, edges: ReferencesByEdge) {
+        for ((reader, owner), (mut reads, uses)) in edges {
             if let (Some(reader), Some(owner)) = (self.position(reader), self.position(owner)) {
                 reads.sort_by_cached_key(|read| {
                     let addresses = [read.reader, read.owner]
@@ -369,42 +369,6 @@ impl<'a> Graph<'a> {
     pub fn name(&self, at: usize) -> &'static str {
         self.stacks[at].stack.name()
     }
-}
-
-fn select_dependencies(
-    snapshot: &Snapshot,
-    claims: &ClaimIndex,
-    selection: &Selection,
-) -> DependenciesByPair {
-    let mut pairs = DependenciesByPair::new();
-    let nodes = |(reader, owner): (StackId, StackId)| {
-        let node = |stack| neighbors::node_id(snapshot, stack);
-        (!reader.is_elsewhere() || !owner.is_elsewhere()).then(|| (node(reader), node(owner)))
-    };
-    for read in claims.dependencies() {
-        if let Some(pair) = nodes(stacks_of(read))
-            && selection.includes_realm(snapshot.object_of(read).and_then(|it| it.realm.as_ref()))
-        {
-            pairs.entry(pair).or_default().0.push(*read);
-        }
-    }
-    let links = all_links(claims, configured_uses(snapshot));
-    for used in links
-        .into_iter()
-        .chain(second_matches(snapshot).found.clone())
-    {
-        let key = used
-            .owner
-            .row()
-            .and_then(|row| claims.object_keys(row).next());
-        let realm = key.and_then(|it| it.realm);
-        if let Some(pair) = nodes((used.user.stack(), used.owner.stack()))
-            && selection.includes_realm(realm.as_ref())
-        {
-            pairs.entry(pair).or_default().1.push(used);
-        }
-    }
-    pairs
 }
 
 fn timing_name(timing: Timing) -> &'static str {

@@ -7,17 +7,17 @@
 //! the extension, and clicking a button that fetches missing data sends
 //! `{type: 'refresh', argument}`.
 
-use std::iter::successors;
-
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use gantrycd_inputs::state::merge_objects;
+use gantrycd_views::report::json::{Document, Field};
 use gantrycd_views::report::{OutputSyntax, escape_output};
 use gantrycd_views::setup::RefreshScope;
+use serde::Serialize;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
-use super::json::{dependency_json, graph_json};
+use super::json::{graph_json, list_dependencies};
 use super::layout::Layout;
 use super::svg::{drawing, summary};
 use super::{Graph, GraphDependency};
@@ -44,25 +44,22 @@ const STYLE: &str = concat!(
 /// 1-based.
 pub const DEFAULT_LINKS: &str = "file://{path}";
 
-/// The number of references between stacks that a page aims to stay below.
+/// The number of references between stacks that a page may list.
 const MAX_REFERENCES: usize = 20_000;
+
+/// What the page's script reads.
+#[derive(Serialize)]
+struct PageData<'a> {
+    gaps: Vec<Value>,
+    graph: Document<'a>,
+    links: &'a str,
+    root: String,
+}
 
 /// Renders the page. `links` is the URL template for source locations, such as [`DEFAULT_LINKS`].
 pub(super) fn render(graph: &Graph, links: &str) -> String {
+    let data = render_data(graph, links);
     let layout = Layout::new(graph);
-    let needs_root = links.contains("{path}");
-    let root = needs_root.then(|| graph.snapshot.root.to_string_lossy().into_owned());
-    let gaps = graph.coverage.gaps.iter().map(|gap| {
-        let refresh = gap.refresh.map(RefreshScope::editor_argument);
-        json!({ "message": gap.message, "refresh": refresh })
-    });
-    let mut data = json!({
-        "graph": graph_json(graph),
-        "root": root.unwrap_or_default(),
-        "links": links,
-        "gaps": Vec::from_iter(gaps),
-    });
-    data["graph"]["dependencies"] = list_dependencies(graph);
     let policy = format!(
         "default-src 'none'; script-src '{}'; style-src '{}'; base-uri 'none'; form-action 'none'",
         csp_hash(SCRIPT),
@@ -76,37 +73,61 @@ pub(super) fn render(graph: &Graph, links: &str) -> String {
         width = layout.size.x,
         height = layout.size.y,
         drawing = drawing(graph, &layout, false),
-        // Escape `<` so that a name can't close the `<script>` element.
-        data = escape_output(&data.to_string(), OutputSyntax::Json).replace('<', "\\u003c"),
+        data = data,
         script = SCRIPT,
     )
 }
 
-/// Describes the dependencies for the page. `total` counts a dependency's references, and
-/// `to_objects` leaves out those to a state. If the graph has too many references, the longest
-/// lists are truncated.
-fn list_dependencies(graph: &Graph) -> Value {
-    let count = |it: &GraphDependency| it.reads.len() + it.uses.len();
-    let count_all = |limit| {
-        graph
-            .dependencies
-            .iter()
-            .map(move |it| count(it).min(limit))
-    };
-    let mut limits = successors(Some(MAX_REFERENCES), |limit| Some(limit / 2));
-    let limit = limits.find(|it| *it == 1 || count_all(*it).sum::<usize>() <= MAX_REFERENCES);
-    let dependencies = graph.dependencies.iter().map(|dependency| {
-        let reads = dependency.reads.iter().filter(|it| it.kind() == "inferred");
-        let counts = json!({
-            "total": count(dependency),
-            "to_objects": reads.count() + dependency.uses.len(),
-        });
-        merge_objects([
-            dependency_json(graph, dependency, limit.unwrap_or(1)),
-            counts,
-        ])
+fn render_data(graph: &Graph, links: &str) -> String {
+    let needs_root = links.contains("{path}");
+    let root = needs_root.then(|| graph.snapshot.root.to_string_lossy().into_owned());
+    let gaps = graph.coverage.gaps.iter().map(|gap| {
+        let refresh = gap.refresh.map(RefreshScope::editor_argument);
+        json!({ "message": gap.message, "refresh": refresh })
     });
-    dependencies.collect()
+    let dependencies = list_dependencies(graph, choose_limit(&graph.dependencies))
+        .map(|(dependency, json)| merge_objects([json, counts_json(dependency)]));
+    let mut fields = graph_json(graph);
+    fields.insert("dependencies", Field::list(dependencies));
+    let data = PageData {
+        gaps: gaps.collect(),
+        graph: fields,
+        links,
+        root: root.unwrap_or_default(),
+    };
+    let mut text = serde_json::to_string(&data).expect("all keys are strings");
+    text = escape_output(&text, OutputSyntax::Json);
+    // Escape `<` so that a name can't close the `<script>` element.
+    text.replace('<', "\\u003c")
+}
+
+/// Returns how many references each dependency may list for the page to stay below
+/// [`MAX_REFERENCES`].
+fn choose_limit(dependencies: &[GraphDependency]) -> usize {
+    let count_listed = |limit| -> usize {
+        let all = dependencies.iter();
+        all.map(|it| count_references(it).min(limit)).sum()
+    };
+    let mut limit = MAX_REFERENCES;
+    while count_listed(limit) > MAX_REFERENCES {
+        limit /= 2;
+    }
+    limit
+}
+
+fn count_references(dependency: &GraphDependency) -> usize {
+    dependency.reads.len() + dependency.uses.total
+}
+
+/// Summarizes all of a dependency's references, since the page may only list some. `to_objects`
+/// leaves out those to a state.
+fn counts_json(dependency: &GraphDependency) -> Value {
+    let reads = dependency.reads.iter().filter(|it| it.kind() == "inferred");
+    json!({
+        "total": count_references(dependency),
+        "to_objects": reads.count() + dependency.uses.total,
+        "only_uses": dependency.reads.is_empty(),
+    })
 }
 
 /// Formats the hash of `text` as a content security policy [hash

@@ -62,6 +62,10 @@ impl Selection {
         })
     }
 
+    pub(super) fn has_realm(&self) -> bool {
+        self.realm.is_some()
+    }
+
     /// Whether the selection includes lines that concern objects in `realm`.
     pub(super) fn includes_realm(&self, realm: Option<&Realm>) -> bool {
         let selected = self.realm.as_deref();

@@ -27,6 +27,10 @@ pub(crate) enum CommandError {
          you did, upgrade the gantrycd editor plugin"
     )]
     UnclearRepository,
+    #[error(
+        "the graph is too large to send to the editor. Save it with `gantrycd-ls graph --output FILE`"
+    )]
+    LargeGraph,
     #[error("there is no cache directory")]
     NoCacheDirectory,
     #[error("{0} could not be written: {1}")]

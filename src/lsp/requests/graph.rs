@@ -6,7 +6,7 @@
 //! cache directory, the client is asked to open it, and the result is `{path}`.
 
 use std::fs;
-use std::io::Write;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -33,6 +33,10 @@ pub(crate) const COMMAND: &str = "gantrycd.showGraph";
 
 /// LSP's `RequestFailed` error code, for a request that is valid but couldn't be carried out.
 const REQUEST_FAILED: i64 = -32803;
+
+/// The size of the largest graph to send in a response, which both sides copy several times. The JSON
+/// for a thousand stacks can take gigabytes.
+const MAX_TEXT_SIZE: usize = 100 << 20;
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -130,9 +134,11 @@ fn render_graph(
 ) -> Result<Value, CommandError> {
     let graph = Graph::new(snapshot, selection)?;
     if !open {
+        let mut text = BoundedText::default();
+        (graph.write(format, DEFAULT_LINKS, &mut text)).map_err(|_| CommandError::LargeGraph)?;
         let mut response = json!({ "format": format, "root": uri_of(&snapshot.root) });
         // Inside `json!`, the text would be copied.
-        response["text"] = graph.render(format, DEFAULT_LINKS).into();
+        response["text"] = String::from_utf8_lossy_owned(text.0).into();
         return Ok(response);
     }
     let directory = help_pages::cache_directory().ok_or(CommandError::NoCacheDirectory)?;
@@ -143,4 +149,21 @@ fn render_graph(
         .and_then(|()| write_privately(&path, write))
         .map_err(|error| CommandError::Write(name, error))?;
     Ok(json!({ "path": path }))
+}
+
+/// Collects output, and fails once it exceeds [`MAX_TEXT_SIZE`].
+#[derive(Default)]
+struct BoundedText(Vec<u8>);
+
+impl Write for BoundedText {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.0.len() + bytes.len() > MAX_TEXT_SIZE {
+            return Err(io::ErrorKind::FileTooLarge.into());
+        }
+        self.0.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
 }

@@ -4,6 +4,8 @@
 //! Paths are relative to the workspace root. Lines and characters are zero-based, and characters
 //! are counted in UTF-16 code units.
 
+mod streamed;
+
 use std::time::UNIX_EPOCH;
 
 use gantrycd_analysis::Snapshot;
@@ -14,6 +16,8 @@ use gantrycd_inputs::state::{identity_json, merge_objects};
 use gantrycd_language::eval::Location;
 use serde::Serialize;
 use serde_json::{Value, json};
+
+pub use streamed::{Document, Field, write_json};
 
 /// The version of the JSON output format.
 pub const FORMAT_VERSION: u32 = 1;

@@ -158,15 +158,6 @@ fn links_to_name(claims: &ClaimIndex, owner: NameOwner, configured: &ConfiguredU
     )
 }
 
-/// Returns all links in the workspace, sorted by user.
-pub fn all_links(claims: &ClaimIndex, configured: &ConfiguredUses) -> Vec<Link> {
-    links_from(
-        claims,
-        &claims.all_facts().map(|it| it.id).collect::<Vec<_>>(),
-        configured,
-    )
-}
-
 /// Returns the links from `stacks` to other stacks, sorted by user.
 pub fn links_from(
     claims: &ClaimIndex,

@@ -95,7 +95,7 @@ const MAX_ITEMS = 100;
 const list = (items, made, total = items.length) => {
   const rows = items.slice(0, MAX_ITEMS).map((it) => element('li', {}, ...made(it)));
   if (total > rows.length) {
-    rows.push(element('li', { class: 'faint' }, `and ${total - rows.length} more`));
+    rows.push(element('li', { class: 'faint' }, rows.length ? `and ${total - rows.length} more` : 'too many in this graph to list'));
   }
   return element('ul', {}, ...rows);
 };

@@ -40,4 +40,4 @@ graph.overlaps.forEach((it) => {
 });
 const ownerOf = (at) => numbers.get(graph.dependencies[at].owner);
 const readerOf = (at) => numbers.get(graph.dependencies[at].reader);
-const hasOnlyUses = (at) => graph.dependencies[at].objects.every((object) => object.kind === 'uses');
+const hasOnlyUses = (at) => graph.dependencies[at].only_uses;

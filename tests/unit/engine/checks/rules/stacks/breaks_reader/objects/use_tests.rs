@@ -12,7 +12,7 @@ use gantrycd_analysis::{Analyzer, find_conflicts};
 use gantrycd_base::text::Source;
 use gantrycd_checks as checks;
 use gantrycd_checks::{CheckRunner, Finding};
-use gantrycd_claims::{ConflictSubject, RowRef, all_links, links_from, links_to_row, shared_keys};
+use gantrycd_claims::{ConflictSubject, RowRef, links_from, links_to_row, shared_keys};
 use gantrycd_identity::find_ids;
 use gantrycd_support::fixture::Fixture;
 use indoc::{formatdoc, indoc};
@@ -656,7 +656,7 @@ fn dependency_on_a_subnet_is_found_starting_from_either_the_subnet_or_its_consum
 
     // A link's `owner` is the resource that manages the object, and its `user` is the consumer.
     // `row()` returns the resource instance at that end, or `None` if it isn't in a state.
-    let links = all_links(index, configured_ids);
+    let links = links_from(index, &index.stack_ids(), configured_ids);
     let ends = Vec::from_iter(links.iter().map(|link| (link.owner.row(), link.user.row())));
     assert_eq!(ends, [(Some(subnet), Some(consumer))]);
     // The link leads to the subnet, and starts in `b` but not in `a`.
