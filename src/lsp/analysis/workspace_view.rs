@@ -36,7 +36,7 @@ pub(crate) struct WorkspaceView {
 }
 
 impl WorkspaceView {
-    pub(super) fn new(snapshot: &Snapshot, findings: FindingsByFile) -> Self {
+    pub(crate) fn new(snapshot: &Snapshot, findings: FindingsByFile) -> Self {
         Self {
             snapshot: snapshot.clone(),
             problems: EditorProblems::new(snapshot, findings),

@@ -190,6 +190,7 @@ pub(super) fn find_hints(file: &OpenFile, span: Span) -> StateHints {
     let line = file.range(span).start.line;
     let hints = StateHints {
         diagnostic_height: file.session.measure_diagnostics(&file.path, line),
+        is_partial: file.view.is_partial,
         ..StateHints::default()
     };
     let Some(own) = list_stacks_at_header(file, span) else {

@@ -19,6 +19,7 @@ mod units;
 mod untaggable;
 mod values;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -30,7 +31,7 @@ use gantrycd_inputs::config::{BlockHeader, ConfigFile, mentions_gantrycd_tag};
 use gantrycd_inputs::project::{StackId, is_module_file};
 use gantrycd_inputs::settings::{Settings, StateSettings};
 use gantrycd_language::eval::Location;
-use gantrycd_plan::ProviderConfig;
+use gantrycd_plan::{OutputSource, ProviderConfig};
 
 use super::{elsewhere, settings};
 use crate::report::block_relations_elsewhere;
@@ -101,6 +102,18 @@ pub fn value_hover(
     let file = file.filter(|file| !may_declare_identity(file, offset))?;
     let hover = HoverPrinter::new(snapshot, editor, path, link).plain_value(file, offset)?;
     Some(hover.with_generator(snapshot, path))
+}
+
+/// Returns the stacks whose instances a hover lists, if the cursor is on the header of a resource
+/// that can be described without the other stacks.
+pub fn stacks_in_hover(snapshot: &Snapshot, path: &Path, offset: u32) -> Option<BTreeSet<StackId>> {
+    let file = snapshot.file(snapshot.used_path(path))?;
+    let block = file.block_at(offset)?;
+    let reads_state = block.label().and_then(OutputSource::from_type).is_some();
+    let stacks = snapshot.stacks_of(file);
+    (block.resource().is_some() && block.header.touches(offset) && !reads_state)
+        .then(|| BTreeSet::from_iter(stacks.into_iter().take(MAX_NAMES)))
+        .filter(|it| !it.is_empty())
 }
 
 /// Whether the code at the cursor may affect an identity: it is outside a module file (in a

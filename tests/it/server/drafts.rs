@@ -95,6 +95,31 @@ fn editing_a_module_shared_by_300_stacks_does_not_delay_completion_or_hover() {
 }
 
 #[test]
+fn resource_hover_does_not_wait_for_all_callers_of_an_edited_module() {
+    let example = workspace(30);
+    let with_id = |id| QUEUE_AND_LOCAL.replace("{}", &format!(r#"{{ "{ID_KEY}" = "{id}" }}"#));
+    example.write(MODULE, with_id("first"));
+    let mut editor = start_and_pause_planning(&example);
+    editor.replace(MODULE, "first", "second");
+    let at = editor.params_at(MODULE, "aws_sqs$0_queue");
+    let hover = editor.send_request("textDocument/hover", at);
+    // A quick analysis would give a better hover, so the server waits briefly.
+    editor.advance(Duration::from_millis(99));
+    assert!(!editor.is_answered(hover));
+    editor.advance(Duration::from_millis(1));
+    let early = editor.answer(hover).unwrap()["contents"]["value"].to_string();
+    assert!(early.contains("`second`"), "{early}");
+    // Only some of the stacks that share the identity have been planned, so they aren't counted.
+    assert!(early.contains("still being analyzed"), "{early}");
+    assert!(!early.contains("Shared by"), "{early}");
+
+    editor.release(Hold::Plans);
+    let (complete, _) = editor.hover_at(MODULE, "aws_sqs$0_queue").unwrap();
+    assert!(complete.contains("Shared by 30 stacks"), "{complete}");
+    assert!(!complete.contains("still being analyzed"), "{complete}");
+}
+
+#[test]
 fn editor_features_respond_before_the_first_full_analysis_finishes() {
     let example = workspace(300);
     let state = r#"{"version": 4, "serial": 1, "lineage": "x", "resources": []}"#;

@@ -24,6 +24,8 @@ pub struct StateHints {
     pub fetch_action: Option<&'static str>,
     /// How many lines the diagnostics above the hover take up.
     pub diagnostic_height: usize,
+    /// Whether the snapshot only contains a few stacks, because the rest are still being analyzed.
+    pub is_partial: bool,
 }
 
 impl HoverPrinter<'_> {

@@ -25,6 +25,9 @@ use crate::report::{
 /// The maximum number of related resources to name on one line. More are only counted.
 const MAX_LINKS: usize = 3;
 
+const STILL_ANALYZING: &str =
+    "Other stacks are still being analyzed, so hover again to see their resources.";
+
 /// How a block relates to the resources in other stacks.
 pub(super) struct BlockRelations<'a> {
     rows: &'a [RowRef],
@@ -49,6 +52,13 @@ impl HoverPrinter<'_> {
         block: &BlockHeader,
         rows: &'a [RowRef],
     ) -> BlockRelations<'a> {
+        if self.hints.is_partial {
+            return BlockRelations {
+                rows,
+                related: Vec::new(),
+                doubts: vec![STILL_ANALYZING.to_owned()],
+            };
+        }
         let snapshot = self.snapshot;
         let first = &rows[..rows.len().min(MAX_NAMES)];
         let mut related = if rows.is_empty() {
