@@ -15,7 +15,7 @@ use super::paths;
 use super::terraform::write_files;
 
 /// The commit of each release, from oldest to newest.
-const RELEASES: [Release; 11] = [
+const RELEASES: [Release; 12] = [
     Release("e04a8bb"),
     Release("344ec98"),
     Release("1aa028a"),
@@ -27,6 +27,7 @@ const RELEASES: [Release; 11] = [
     Release("c967cdc"),
     Release("14e508f"),
     Release("f473071"),
+    Release("015e30b"),
 ];
 
 /// A released version, identified by its commit.
