@@ -12,7 +12,7 @@ use std::process::Command;
 use gantrycd_support::example::Example;
 use gantrycd_support::mock::StateBucket;
 use gantrycd_support::test_editor::{FileEvents, TestEditor, uri};
-use gantrycd_support::{git, tools};
+use gantrycd_support::{git, programs, tools};
 use indoc::formatdoc;
 use regex::{Captures, Regex};
 use serde_json::{Value as Json, json};
@@ -71,6 +71,7 @@ impl<'a> Workspace<'a> {
         for (number, recording) in self.recordings.iter().enumerate() {
             let mut files = files(&recording.case);
             files.retain(|path, _| !is_hidden(path));
+            files.extend(list_lock_files(recording));
             match self.backend {
                 Backend::Local => {
                     let states = recording.states.iter();
@@ -300,4 +301,17 @@ fn move_states_to_s3(files: &mut Files, local_state: &Regex) {
         });
         *text = moved.replace(r#""local""#, r#""s3""#);
     }
+}
+
+/// Returns a lock file for each stack with AWS resources. Without one, gantrycd-ls would predict
+/// what the newest provider does, which can differ from the one that was recorded.
+fn list_lock_files(recording: &Recording) -> impl Iterator<Item = (String, String)> {
+    let version = programs::version("terraform-provider-aws");
+    recording.states.iter().filter_map(move |(stack, state)| {
+        let providers = items(&state["resources"]).iter();
+        let mut sources = providers.filter_map(|it| text(&it["provider"]).split('"').nth(1));
+        let source = sources.find(|it| it.ends_with("/aws"))?;
+        let lock = format!("provider {source:?} {{\n  version = {version:?}\n}}\n");
+        Some((format!("{stack}/.terraform.lock.hcl"), lock))
+    })
 }
