@@ -5,7 +5,8 @@
 //! each. It also removes the old name of a renamed stack and, with `--prune`, any stack that no
 //! longer exists.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::iter;
 use std::process::ExitCode;
 
 use gantrycd_analysis::Snapshot;
@@ -20,7 +21,7 @@ use gantrycd_organization_index::client::{
 };
 use gantrycd_organization_index::elsewhere::{
     IndexedCheckout, KeptReaders, PruneRule, ReaderUncertainties, UnpublishedReason,
-    hide_sensitive_names, is_leftover, stack_to_publish,
+    hide_sensitive_names, is_leftover, stack_to_publish, state_to_publish,
 };
 use gantrycd_plan::Stack;
 use rayon::prelude::*;
@@ -32,6 +33,9 @@ use crate::{
 };
 
 use super::{require_server, with_connection};
+
+/// The number of stacks whose rows are in memory at once.
+const BATCH_SIZE: usize = 50;
 
 /// Arguments of `publish`.
 #[derive(clap::Args)]
@@ -93,22 +97,17 @@ pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
 
     let mut report = PublishReport::default();
     let mut stacks = Vec::new();
-    let mut uncertainties = Vec::new();
     let selected = select_stacks(snapshot, arguments)?.into_par_iter();
-    let prepared = selected.map(|(id, is_named)| {
-        let stack = snapshot.stacks.plan(id);
-        let prepared = match stack_to_publish(snapshot, &checkout, &publisher, stack) {
+    let selected = selected.map(|(id, is_named)| (&**snapshot.stacks.plan(id), is_named));
+    for (stack, is_named) in selected.collect::<Vec<_>>() {
+        let state = match state_to_publish(snapshot, stack) {
             Ok(_) if !is_named && is_leftover(stack) => Err(UnpublishedReason::Leftover),
-            prepared => prepared,
+            state => state,
         };
-        (stack, prepared)
-    });
-    for (stack, prepared) in prepared.collect::<Vec<_>>() {
-        match prepared {
-            Ok(prepared) => {
+        match state {
+            Ok(_) => {
                 warn_older_inventory(stack);
-                stacks.push(prepared);
-                uncertainties.push(ReaderUncertainties::find(snapshot, stack));
+                stacks.push(stack);
             }
             Err(reason) => {
                 report.has_failures |= !arguments.stacks.is_empty() && reason.lacks_state();
@@ -117,20 +116,25 @@ pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
             }
         }
     }
-    hide_sensitive_names(snapshot, &mut stacks);
     let result = with_connection(&server, async |index| {
         let published = index.list_prunable(&publisher).await?;
-        report.kept_readers =
-            keep_published_dependencies(index, &publisher, &mut stacks, &uncertainties).await?;
-        let add = |stack: &StackToPublish, outcome| report.add(stack, outcome);
-        index.publish(&publisher, &stacks, add).await?;
+        let mut batches = stacks.chunks(BATCH_SIZE);
+        // Even an empty batch updates the repository's settings.
+        for batch in iter::once(batches.next().unwrap_or_default()).chain(batches) {
+            let (mut batch, uncertainties) = prepare(snapshot, &checkout, &publisher, batch);
+            let kept = keep_published_dependencies(index, &publisher, &mut batch, &uncertainties);
+            report.kept_readers = kept.await?;
+            let add = |stack: &StackToPublish, outcome| report.add(stack, outcome);
+            index.publish(&publisher, &batch, add).await?;
+        }
         let Ok(rule) = &prune_rule else {
             return Ok(());
         };
+        let names: BTreeSet<_> = stacks.iter().map(|it| checkout.stack_name(it)).collect();
         let gone = published.iter().filter(|old| {
             (arguments.prune || report.is_old_name(old, &published))
                 && rule.is_gone(old)
-                && stacks.iter().all(|stack| stack.name != old.name)
+                && !names.contains(&old.name)
         });
         let gone: Vec<_> = gone.map(|stack| &*stack.name).collect();
         report.add_pruned(index.prune(&publisher, &gone).await?);
@@ -142,6 +146,23 @@ pub(crate) fn run(arguments: &PublishArgs) -> Result<ExitCode, String> {
     print(&report.render())?;
     result.map_err(|error| format!("{error}. Stacks that are not listed were not published"))?;
     Ok(ExitCode::from(u8::from(report.has_failures)))
+}
+
+/// Builds the rows of stacks that can be published, and finds the dependencies that each one can't
+/// evaluate.
+fn prepare(
+    snapshot: &Snapshot,
+    checkout: &IndexedCheckout,
+    publisher: &PublishSource,
+    stacks: &[&Stack],
+) -> (Vec<StackToPublish>, Vec<Option<ReaderUncertainties>>) {
+    let prepared = stacks.par_iter().filter_map(|stack| {
+        let prepared = stack_to_publish(snapshot, checkout, publisher, stack).ok()?;
+        Some((prepared, ReaderUncertainties::find(snapshot, stack)))
+    });
+    let (mut stacks, uncertainties): (Vec<_>, _) = prepared.unzip();
+    hide_sensitive_names(snapshot, &mut stacks);
+    (stacks, uncertainties)
 }
 
 fn warn_older_inventory(stack: &Stack) {

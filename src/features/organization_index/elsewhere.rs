@@ -17,7 +17,9 @@ pub use checkout::{IndexedCheckout, normalize_repository_name};
 pub use kept_readers::{KeptReaders, ReaderUncertainties};
 pub use own_stack::OwnStackKeys;
 pub use pruning::{PruneRule, is_leftover};
-pub use publication::{UnpublishedReason, hide_sensitive_names, stack_to_publish};
+pub use publication::{
+    UnpublishedReason, hide_sensitive_names, stack_to_publish, state_to_publish,
+};
 pub use question::{IndexFacts, IndexQuestion};
 
 use gantrycd_claims::IndexSubject;

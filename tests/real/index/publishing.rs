@@ -319,3 +319,21 @@ fn prune_removes_only_deleted_and_excluded_stacks() {
         "a/gonepr-1 a/kept a/kept@blue a/nested/own a/newer b/other"
     );
 }
+
+#[test]
+#[ignore = "needs PostgreSQL"]
+fn stacks_beyond_the_first_batch_are_published_and_not_pruned() {
+    let index = Index::new();
+    let repository = Repository::new("many", Example::empty());
+    for number in 0..120 {
+        let name = format!("t{number}");
+        let entries = [(&*format!("aws_sns_topic.{name}"), topic_attributes(&name))];
+        repository.write_applied_stack(&name, &topic("resource", &name), &entries);
+    }
+    repository.commit(FIRST_COMMIT);
+    for _ in 0..2 {
+        index.publish(&repository, &["--prune"]);
+        let topics = "select count(*) from resource_index where type = 'aws_sns_topic'";
+        assert_eq!(index.sql(topics).trim(), "120");
+    }
+}

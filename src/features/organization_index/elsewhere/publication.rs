@@ -10,7 +10,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use gantrycd_analysis::Snapshot;
 use gantrycd_claims::{IndexSubject, RecordedAs, RecordedId, RecordedUse, RowRef};
 use gantrycd_identity::{MentionKind, ResourceType, SensitiveAttributes, StateRow, output_address};
-use gantrycd_inputs::project::{StackDefinition, WORKSPACE_FILE};
+use gantrycd_inputs::project::{StackDefinition, StackState, WORKSPACE_FILE};
 use gantrycd_inputs::published::{
     IndexKey, IndexUsage, NameHash, PublishedLifecycle, PublishedObject, RowDetails,
 };
@@ -42,17 +42,15 @@ impl UnpublishedReason {
     }
 }
 
-/// Collects a stack's rows and the version of its state for publishing.
+/// Returns the state from which a stack would be published.
 ///
 /// # Errors
 ///
 /// Fails with the reason if the stack must not be published.
-pub fn stack_to_publish(
+pub fn state_to_publish<'a>(
     snapshot: &Snapshot,
-    checkout: &IndexedCheckout,
-    publisher: &PublishSource,
-    stack: &Stack,
-) -> Result<StackToPublish, UnpublishedReason> {
+    stack: &'a Stack,
+) -> Result<&'a StackState, UnpublishedReason> {
     if is_excluded(snapshot, stack) {
         return Err(UnpublishedReason::Excluded);
     }
@@ -60,7 +58,23 @@ pub fn stack_to_publish(
     if !stack.unreadable.is_empty() || state.is_some_and(|it| it.file.lacks_required_facts()) {
         return Err(UnpublishedReason::IncompleteState);
     }
-    let state = state.ok_or(UnpublishedReason::NoState)?;
+    state.ok_or(UnpublishedReason::NoState)
+}
+
+/// Collects a stack's rows and the version of its state for publishing.
+///
+/// # Errors
+///
+/// Fails if [`state_to_publish`] does.
+pub fn stack_to_publish(
+    snapshot: &Snapshot,
+    checkout: &IndexedCheckout,
+    publisher: &PublishSource,
+    stack: &Stack,
+) -> Result<StackToPublish, UnpublishedReason> {
+    let state = state_to_publish(snapshot, stack)?;
+    // Every row is about to be unpacked, and isn't needed again.
+    let stack = &stack.temporary();
     let name = checkout.stack_name(stack);
     // Timestamps are capped at the current time, because one in the future would block all later
     // publications.
@@ -257,9 +271,14 @@ fn find_source(
 ) -> (String, Option<Location>) {
     match (used.row, &used.subject) {
         (Some(row), _) => {
-            let stack = stack.id;
-            let row = RowRef { stack, row };
-            (snapshot.address(row).to_string(), snapshot.location(row))
+            let location = match stack.rows[row].resource_id {
+                Some(id) => snapshot.resource_location(stack, id),
+                None => snapshot.location(RowRef {
+                    stack: stack.id,
+                    row,
+                }),
+            };
+            (stack.address(row).to_string(), location)
         }
         (None, IndexSubject::Output(_, name)) if used.usage == IndexUsage::DeclaresOutput => {
             let block = stack
