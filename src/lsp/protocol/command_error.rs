@@ -28,7 +28,8 @@ pub(crate) enum CommandError {
     )]
     UnclearRepository,
     #[error(
-        "the graph is too large to send to the editor. Save it with `gantrycd-ls graph --output FILE`"
+        "the graph is too large to send to the editor. Save it with \
+         `gantrycd-ls graph --output FILE`"
     )]
     LargeGraph,
     #[error("there is no cache directory")]

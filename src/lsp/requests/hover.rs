@@ -48,9 +48,9 @@ pub(crate) async fn early_hover(
     if value.is_some() || shared.is_loading() {
         return value;
     }
-    clock::sleep(RELATIONS_TIMEOUT).await;
     let resource = move |draft: &Draft, view| hover_on_resource(&server, draft, view, &at);
-    shared.query(&session, resource).await
+    let answer = shared.query(&session, resource);
+    tokio::join!(answer, clock::sleep(RELATIONS_TIMEOUT)).0
 }
 
 fn hover_on_value(

@@ -42,6 +42,9 @@ use names::join_paragraphs;
 pub use budget::{HOVER_HEIGHT, measure_height};
 pub use next_step::StateHints;
 
+/// How many stacks to plan for a hover that doesn't wait for the analysis.
+const MAX_EARLY_STACKS: usize = 3;
+
 /// The contents of a hover, and the source range it applies to.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Hover {
@@ -104,15 +107,15 @@ pub fn value_hover(
     Some(hover.with_generator(snapshot, path))
 }
 
-/// Returns the stacks whose instances a hover lists, if the cursor is on the header of a resource
-/// that can be described without the other stacks.
+/// Returns the first few stacks that use a file, if the cursor is on the header of a resource that
+/// can be described without the other stacks.
 pub fn stacks_in_hover(snapshot: &Snapshot, path: &Path, offset: u32) -> Option<BTreeSet<StackId>> {
     let file = snapshot.file(snapshot.used_path(path))?;
     let block = file.block_at(offset)?;
     let reads_state = block.label().and_then(OutputSource::from_type).is_some();
     let stacks = snapshot.stacks_of(file);
     (block.resource().is_some() && block.header.touches(offset) && !reads_state)
-        .then(|| BTreeSet::from_iter(stacks.into_iter().take(MAX_NAMES)))
+        .then(|| BTreeSet::from_iter(stacks.into_iter().take(MAX_EARLY_STACKS)))
         .filter(|it| !it.is_empty())
 }
 

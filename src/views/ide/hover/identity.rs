@@ -10,6 +10,7 @@
 //! module. They are only listed separately if they differ, and only as far as the hover's
 //! [budget](super::budget) allows.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use gantrycd_claims::RowRef;
@@ -48,8 +49,11 @@ impl HoverPrinter<'_> {
         if block.label().and_then(OutputSource::from_type).is_some() {
             return self.state_reader(file, block, &rows);
         }
-        // A long list is truncated, so put duplicates first to make sure that they are shown.
-        rows.sort_by_cached_key(|row| self.snapshot.duplicate_of(*row).is_none());
+        // A long list is truncated, so start with the duplicates and what other stacks read.
+        let dependencies = self.snapshot.dependencies();
+        let read: HashSet<_> = dependencies.filter_map(|it| it.owner.row()).collect();
+        let is_unique = |row| self.snapshot.duplicate_of(row).is_none();
+        rows.sort_by_cached_key(|row| (is_unique(*row), !read.contains(row)));
         let (instances, omitted) = self.describe_instances(file, block, &rows);
         let heading = match &instances[..] {
             [] if block.is_opted_out => {
@@ -72,6 +76,7 @@ impl HoverPrinter<'_> {
             self.describe_reason(&instances),
         ];
         let relations = self.find_block_relations(file, block, &rows);
+        let omitted = (!self.hints.is_partial).then_some(omitted);
         let render = |relations: &BlockRelations, shown| {
             let list = || list_instances(self.snapshot, (&instances, omitted), shown);
             let lines = (heading.clone().filter(|_| are_alike).into_iter())

@@ -16,15 +16,16 @@ use super::identity::Instance;
 use super::{code, stack_phrase};
 use crate::report::{UNKNOWN, shorten_id};
 
-/// Lists the first `shown` of `instances`. `omitted` counts further ones that weren't described.
+/// Lists the first `shown` of `instances`. `omitted` counts further ones that weren't described,
+/// and is `None` if their number is unknown.
 pub(super) fn list_instances(
     snapshot: &Snapshot,
-    (instances, omitted): (&[Instance], usize),
+    (instances, omitted): (&[Instance], Option<usize>),
     shown: usize,
 ) -> String {
     // Next to instances that say more, those that are entirely unknown are only counted.
     let mut listed = Vec::from_iter(instances.iter().filter(|it| !it.lines.is_empty()));
-    let mut remaining = listed.len() + omitted;
+    let mut remaining = listed.len() + omitted.unwrap_or(0);
     if listed.iter().any(|it| it.lines != [UNKNOWN]) {
         listed.retain(|it| it.lines != [UNKNOWN]);
     }
@@ -37,7 +38,8 @@ pub(super) fn list_instances(
         items.push(format!("- {name}: {}", shortened.flatten().unwrap_or(text)));
         remaining -= 1;
     }
-    items.extend((remaining > 0).then(|| format!("- and {remaining} more")));
+    let bound = if omitted.is_some() { "" } else { "at least " };
+    items.extend((remaining > 0).then(|| format!("- and {bound}{remaining} more")));
     items.join("\n")
 }
 

@@ -78,7 +78,7 @@ impl HoverPrinter<'_> {
 
     pub(super) fn describe_rows(&self, rows: &[RowRef]) -> Vec<Instance> {
         let rows = &rows[..rows.len().min(MAX_NAMES)];
-        let names_claimants = has_several_in_one_stack(rows);
+        let names_claimants = has_several_in_one_stack(rows) && !self.hints.is_partial;
         let describe = |row: &RowRef| {
             let mut instance = self.describe_row(*row);
             if names_claimants {

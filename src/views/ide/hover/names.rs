@@ -128,7 +128,7 @@ impl HoverPrinter<'_> {
             let lines = self.describe_related(&objects.rows, &related, shown);
             join_paragraphs([
                 (!known.is_empty())
-                    .then(|| list_instances(self.snapshot, (&instances, omitted), shown)),
+                    .then(|| list_instances(self.snapshot, (&instances, Some(omitted)), shown)),
                 (!lines.is_empty()).then(|| lines.join("  \n")),
             ])
         })

@@ -69,6 +69,29 @@ fn resource_hover_shows_its_identity_and_the_data_sources_that_read_it() {
 }
 
 #[test]
+fn hover_in_a_module_with_many_callers_names_the_reader_of_the_last_one() {
+    let mut text = indoc! {r#"
+        #- m/main.tf
+        resource "aws_s3_bucket" "$0b" {}
+        #- web/main.tf
+        data "aws_s3_bucket" "b" {}
+        #- web/terraform.tfstate
+        data.aws_s3_bucket.b arn=arn:aws:s3:::b29
+    "#}
+    .to_owned();
+    for number in 10..30 {
+        text += &indoc::formatdoc! {r#"
+            #- s{number}/main.tf
+            module "m" {{ source = "../m" }}
+            #- s{number}/terraform.tfstate
+            module.m.aws_s3_bucket.b arn=arn:aws:s3:::b{number}
+        "#};
+    }
+    let text = hover(&text).unwrap();
+    assert!(text.contains("(web/main.tf:1)"), "{text}");
+}
+
+#[test]
 fn untaggable_resource_hover_explains_that_the_realm_does_not_apply() {
     assert_eq!(
         hover_at("resource \"aws_kms_alias"),
