@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use gantrycd_support::mock::state;
 use gantrycd_support::test_editor::TestEditor;
+use gantrycd_support::tools::is_sampled;
 use parking_lot::Mutex;
 use serde_json::json;
 
@@ -119,6 +120,9 @@ fn failed_or_corrupt_response_does_not_replace_cached_state() {
         for (name, failure) in FAILURES {
             // Downloads always fail, first along with workspace listings and then on their own.
             for list_failure in [Some(failure), None] {
+                if list_failure.is_some() && !is_sampled(name, 4) {
+                    continue;
+                }
                 network.lock().list_failure = list_failure;
                 network.lock().state_failure = Some(failure);
                 let assert_unchanged = || {
@@ -144,6 +148,7 @@ fn failed_or_corrupt_response_does_not_replace_cached_state() {
             }
         }
         // Once the network recovers, the newer state is cached.
+        network.lock().list_failure = None;
         network.lock().state_failure = None;
         assert!(start_and_poll(clone).status()["fetchFailure"].is_null());
         assert!(stacks.iter().all(|stack| clone.has_serial(stack, 2)));

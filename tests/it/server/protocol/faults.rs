@@ -252,7 +252,7 @@ fn responses_to_unknown_requests_are_ignored() {
 #[test]
 fn deeply_nested_hcl_does_not_prevent_a_file_from_being_analyzed() {
     let (_example, mut editor) = open_main_with_finding();
-    let depth = 10_000;
+    let depth = tools::full_or(10_000, 1_000);
     for (open, close) in [
         ("[", "]"),
         ("{a=", "}"),
