@@ -6,7 +6,7 @@ local M = {}
 M.NAME = 'gantrycd'
 
 --- The plugin's version. The server must be at least as new.
-M.VERSION = '0.9.0'
+M.VERSION = '0.10.0'
 
 M.FILETYPES = { 'terraform', 'terraform-vars', 'opentofu', 'opentofu-vars', 'hcl', 'json', 'yaml' }
 
