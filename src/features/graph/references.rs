@@ -62,10 +62,11 @@ impl References<'_> {
     pub(super) fn by_edge(&self) -> ReferencesByEdge {
         let mut edges = ReferencesByEdge::new();
         for read in self.claims.dependencies() {
+            let Some(edge) = self.edge(read.reader.stack, read.owner.stack) else {
+                continue;
+            };
             let object = self.snapshot.object_of(read);
-            if let Some(edge) = self.edge(read.reader.stack, read.owner.stack)
-                && (self.selection).includes_realm(object.and_then(|it| it.realm.as_ref()))
-            {
+            if (self.selection).includes_realm(object.and_then(|it| it.realm.as_ref())) {
                 edges.entry(edge).or_default().0.push(*read);
             }
         }
