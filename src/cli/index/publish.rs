@@ -157,6 +157,8 @@ fn prepare(
     stacks: &[&Stack],
 ) -> (Vec<StackToPublish>, Vec<Option<ReaderUncertainties>>) {
     let prepared = stacks.par_iter().filter_map(|stack| {
+        // Every row is about to be unpacked, and isn't needed again.
+        let stack = &stack.temporary();
         let prepared = stack_to_publish(snapshot, checkout, publisher, stack).ok()?;
         Some((prepared, ReaderUncertainties::find(snapshot, stack)))
     });

@@ -11,7 +11,7 @@ use std::sync::LazyLock;
 
 use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::quote;
-use gantrycd_claims::{IndexSubject, RowRef};
+use gantrycd_claims::IndexSubject;
 use gantrycd_identity::Mode;
 use gantrycd_inputs::project::StateAddress;
 use gantrycd_inputs::published::{IndexKey, IndexUsage};
@@ -67,7 +67,7 @@ impl ReaderUncertainties {
             outputs: outputs.collect(),
             ..Self::default()
         };
-        uncertainties.add_data_sources(snapshot, stack);
+        uncertainties.add_data_sources(stack);
         let has_uncertainty = uncertainties.unread_code.is_some()
             || uncertainties.unknown_state.is_some()
             || !uncertainties.data_sources.is_empty()
@@ -75,14 +75,11 @@ impl ReaderUncertainties {
         has_uncertainty.then_some(uncertainties)
     }
 
-    fn add_data_sources(&mut self, snapshot: &Snapshot, stack: &Stack) {
+    fn add_data_sources(&mut self, stack: &Stack) {
         let state_readers: Vec<_> = stack.state_readers().collect();
         let located: BTreeSet<_> = stack.remote_states.iter().filter_map(|it| it.row).collect();
         for (id, row) in stack.rows.unpack_all().iter_enumerated() {
-            let address = snapshot.address(RowRef {
-                stack: stack.id,
-                row: id,
-            });
+            let address = stack.address(id);
             if address.mode != Mode::Data || located.contains(&id) {
                 continue;
             }

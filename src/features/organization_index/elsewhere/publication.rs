@@ -73,8 +73,6 @@ pub fn stack_to_publish(
     stack: &Stack,
 ) -> Result<StackToPublish, UnpublishedReason> {
     let state = state_to_publish(snapshot, stack)?;
-    // Every row is about to be unpacked, and isn't needed again.
-    let stack = &stack.temporary();
     let name = checkout.stack_name(stack);
     // Timestamps are capped at the current time, because one in the future would block all later
     // publications.
