@@ -22,8 +22,8 @@ editor.run(function()
   editor.becomes(function() return answer and answer.summary end, '2 of 2 stacks refreshed', 'the answer')
 
   local duplicates = {
-    'remote/a/main.tf 1:2-1:16 information data-loss',
-    'remote/b/main.tf 1:2-1:16 information data-loss',
+    'remote/a/main.tf 1:2-1:16 warning data-loss',
+    'remote/b/main.tf 1:2-1:16 warning data-loss',
     'remote/a/main.tf 8:0-8:28 error duplicate-identity',
     'remote/b/main.tf 8:0-8:28 error duplicate-identity',
   }
