@@ -34,8 +34,8 @@ pub(crate) const COMMAND: &str = "gantrycd.showGraph";
 /// LSP's `RequestFailed` error code, for a request that is valid but couldn't be carried out.
 const REQUEST_FAILED: i64 = -32803;
 
-/// The size of the largest graph to send in a response, which both sides copy several times. The JSON
-/// for a thousand stacks can take gigabytes.
+/// The size of the largest graph to send in a response, which both sides copy several times. The
+/// JSON for a thousand stacks can take gigabytes.
 const MAX_TEXT_SIZE: usize = 100 << 20;
 
 #[derive(Deserialize)]

@@ -50,6 +50,12 @@ pub const CHANGES: &[GrowingShape] = &[
         ("breaks-reader", |_| 0),
         |n| with_one_reader(n, r#"{ a = "x", b = "EDITED" }"#),
     ),
+    shape(
+        "an edit beside equal slots",
+        &[Usage::Since],
+        ("same-slot", |_| 0),
+        with_equal_slots,
+    ),
     // No stack has state in the next three shapes.
     shape(
         "an output removed from every stack",
@@ -273,6 +279,29 @@ pub fn with_one_reader(count: usize, value: &str) -> Files {
         "#},
     ));
     files
+}
+
+/// Generates `count` edited stacks whose gateways attach to the same ten VPC IDs. They don't
+/// conflict, because each stack has its own account.
+fn with_equal_slots(count: usize) -> Files {
+    let configuration = indoc! {r#"
+        # EDITED
+        resource "aws_internet_gateway" "g" {
+          count  = 10
+          vpc_id = "vpc-${count.index}"
+        }
+    "#};
+    stacks(count, |account| {
+        let instance = |it| {
+            let id = format!("igw-{account}x{it}");
+            let arn = format!("arn:aws:ec2:eu-west-1:1{account:011}:internet-gateway/{id}");
+            let attributes = json!({ "id": id, "arn": arn, "vpc_id": format!("vpc-{it}") });
+            json!({ "index_key": it, "attributes": attributes })
+        };
+        let mut gateways = resource("g", (0..10).map(instance).collect());
+        gateways["type"] = json!("aws_internet_gateway");
+        (configuration.to_owned(), state(vec![gateways]))
+    })
 }
 
 /// Generates `count` Terragrunt units that all inherit the same backend key.

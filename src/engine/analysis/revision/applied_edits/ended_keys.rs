@@ -38,14 +38,15 @@ pub(super) fn add_users_of_keys(
         };
         // A parent that another stack has yet to create doesn't bring the old one's contents back.
         let is_emptied = (change, owned.role()) == (ObjectChange::Gone, OverlapRole::Parent);
-        let heirs = rows().filter_map(|row| Some((row.stack, find_use(row, owned.role())?.action)));
-        let (new_heirs, heirs): (Vec<_>, Vec<_>) = heirs
-            .partition(|&(stack, action)| is_emptied && stack != owner && action == Action::Create);
-        if !heirs.is_empty() {
+        let is_new = |(stack, action)| is_emptied && stack != owner && action == Action::Create;
+        let heirs =
+            || rows().filter_map(|row| Some((row.stack, find_use(row, owned.role())?.action)));
+        // Stop at the first heir, because every caller of a module may have the same key.
+        if !heirs().all(is_new) {
             continue;
         }
         // Without its state, we can't rule out that such a stack has imported the old parent.
-        let may_be_moved = (new_heirs.iter()).any(|(it, _)| !older.current.knows_all_rows(*it));
+        let may_be_moved = heirs().any(|(it, _)| !older.current.knows_all_rows(it));
         for row in rows().filter(|row| row.stack != owner) {
             if let Some(need) = find_use(row, needing_role).filter(|it| it.stays())
                 && (!base.has_stack(row.stack) || may_share_objects(base, old.id, row.stack))
