@@ -45,9 +45,12 @@ await runScenario(async () => {
     const comment = '# gantrycd:resource-identity: ignore=true\nresource';
     await waitUntil('the file is saved', () => fs.readFileSync(file, 'utf8').startsWith(comment));
 
-    fs.writeFileSync(file, NEW_BLOCKS);
     const line = text => page.locator('.editor-group-container .view-line', { hasText: text }).first();
-    await line('aws_iam_role').waitFor();
+    // VS Code can miss a write that arrives while it is finishing its own save.
+    await waitUntil('the file is reloaded', () => {
+      fs.writeFileSync(file, NEW_BLOCKS);
+      return appears(line('aws_iam_role'));
+    });
     await showHover(page, line('aws_iam_role'), 'Incomplete ID arn:aws:iam::<account>:role/<var.prefix>-ci');
     await screenshot(page, 'incomplete-id');
     await showHover(page, line('aws_s3_bucket_policy'), 'No identity. Key: bucket');
