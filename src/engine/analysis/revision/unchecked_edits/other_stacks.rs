@@ -8,7 +8,7 @@ use std::cell::LazyCell;
 use std::collections::BTreeSet;
 
 use gantrycd_claims::stacks_using;
-use gantrycd_identity::overlap::OverlapType;
+use gantrycd_identity::overlap::{OverlapRole, OverlapType};
 use gantrycd_identity::search::SearchType;
 use gantrycd_identity::{Address, ModulePath, ProviderRules, ResourceType};
 use gantrycd_inputs::config::{BlockRef, MoveEndpoint};
@@ -136,13 +136,26 @@ impl<'a> OtherStacks<'a> {
     /// account they are in.
     fn find_unplaced_entries(&self, owner: &Stack, list_type: &str) -> Option<EditObstacle> {
         let gap = GapReason::UnknownScope;
+        let provider = ProviderRules::for_type(list_type).scope_name();
+        let is_entry = |name: &str| OverlapType::is_entry_in_list(name, list_type);
+        let has_uncompared_entry = |stack: &LazyStack| {
+            let coverage = &stack.outline.coverage;
+            coverage.gaps.contains_key(&gap)
+                && coverage.uncompared_types.iter().any(|it| is_entry(it))
+        };
+        // An entry is also "compared" if its only key needs no account, such as a policy's ARN.
+        let has_entry_without_list = |stack: &LazyStack| {
+            let uses = &self.snapshot.claims.facts(stack.id).overlap_uses;
+            (stack.login_scopes().iter()).all(|(key, _)| key.provider() != provider)
+                && uses.chunk_by(|a, b| a.row == b.row).any(|uses| {
+                    is_entry(&uses[0].rule().resource_type)
+                        && uses.iter().all(|it| it.role() != OverlapRole::Child)
+                })
+        };
         let stacks = self.snapshot.stacks.iter_lazy().filter(|it| {
-            let coverage = &it.outline.coverage;
             it.id != owner.id
-                && coverage.gaps.contains_key(&gap)
-                && (coverage.uncompared_types.iter())
-                    .any(|it| OverlapType::is_entry_in_list(it, list_type))
                 && !has_no_records(it)
+                && (has_uncompared_entry(it) || has_entry_without_list(it))
                 && may_share_scope(it, self.snapshot.stacks.lazy(owner.id), list_type)
         });
         let stacks: Vec<_> = stacks.map(|it| it.id).collect();
