@@ -36,8 +36,8 @@ pub use file_syntax::{ArgumentKind, read_body};
 pub use hierarchy::{RelatedStack, owner_stacks, reader_stacks, stacks_at};
 pub use hints::{Hint, hints};
 pub use hover::{
-    HOVER_HEIGHT, Hover, LinkBuilder, StateHints, hover, measure_height, stacks_in_hover,
-    value_hover,
+    HOVER_HEIGHT, Hover, LinkBuilder, StateHints, hover, measure_height, resource_hover,
+    stacks_in_hover, value_hover,
 };
 pub use lens::{join_lens_titles, lens, lens_spans};
 pub use links::links;

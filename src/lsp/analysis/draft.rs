@@ -11,9 +11,9 @@
 //!   the owners of states come from the last analysis. At startup, completion waits for realms,
 //!   outputs, `gantrycd.hcl` and files that no stack uses.
 //! - Hovers for the value of a variable, local or module argument, and for a resource's identity
-//!   without its relations to other stacks. Hovers for outputs, providers and the values in blocks
-//!   with a gantrycd tag wait. At startup, so do hovers in a called module if state has to be
-//!   loaded.
+//!   without its relations to other stacks. Hovers for outputs, providers and other values in
+//!   blocks with a gantrycd tag wait. At startup, so do hovers in a called module if state has to
+//!   be loaded.
 //! - Findings at the edit, computed from a single stack, for a module shared by 16 or more stacks.
 //!   These may disappear again if the code turns out to be valid in another stack. Cross-stack
 //!   findings wait.

@@ -28,7 +28,7 @@ const RELATIONS_TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Computes a hover from a draft (a partially evaluated copy of the workspace), without waiting for
 /// the running analysis. Returns `None` unless the cursor is on a plain value that the draft can
-/// evaluate, or on a resource's header.
+/// evaluate, or on a resource's header or gantrycd tag.
 pub(crate) async fn early_hover(
     server: Arc<Server>,
     at: lsp::TextDocumentPositionParams,
@@ -79,7 +79,11 @@ fn hover_on_resource(
     let offset = file.offset(at.position);
     let snapshot = draft.plan_only(ide::stacks_in_hover(file.snapshot, &file.path, offset)?);
     view.workspaces = vec![WorkspaceView::new(&snapshot, Default::default()).into()];
-    hover(&OpenFile::new(server, &view, uri)?, offset)
+    let file = OpenFile::new(server, &view, uri)?;
+    let hints = find_hints(&file, Span::empty_at(offset as usize));
+    hover_with(&file, offset, |snapshot, settings, path, offset, link| {
+        ide::resource_hover(snapshot, settings, path, offset, link, hints)
+    })
 }
 
 pub(super) fn to_markup(markdown: String, is_plain: bool) -> lsp::MarkupContent {

@@ -107,14 +107,34 @@ pub fn value_hover(
     Some(hover.with_generator(snapshot, path))
 }
 
-/// Returns the first few stacks that use a file, if the cursor is on the header of a resource that
-/// can be described without the other stacks.
+/// The part of [`hover`] that describes a resource. Returns `None` unless the cursor is on the
+/// resource's header or on one of its gantrycd tags.
+pub fn resource_hover(
+    snapshot: &Snapshot,
+    editor: &Settings,
+    path: &Path,
+    offset: u32,
+    link: LinkBuilder,
+    hints: StateHints,
+) -> Option<Hover> {
+    let file = snapshot.file(snapshot.used_path(path))?;
+    let printer = HoverPrinter {
+        hints,
+        ..HoverPrinter::new(snapshot, editor, path, link)
+    };
+    let hover = describe_resource(&printer, file, &file.block_at(offset)?, offset)?;
+    Some(hover.with_generator(snapshot, path))
+}
+
+/// Returns the first few stacks that use a file, if [`resource_hover`] may have an answer at the
+/// cursor without the other stacks.
 pub fn stacks_in_hover(snapshot: &Snapshot, path: &Path, offset: u32) -> Option<BTreeSet<StackId>> {
     let file = snapshot.file(snapshot.used_path(path))?;
     let block = file.block_at(offset)?;
     let reads_state = block.label().and_then(OutputSource::from_type).is_some();
     let stacks = snapshot.stacks_of(file);
-    (block.resource().is_some() && block.header.touches(offset) && !reads_state)
+    let may_answer = block.header.touches(offset) || may_declare_identity(file, offset);
+    (block.resource().is_some() && may_answer && !reads_state)
         .then(|| BTreeSet::from_iter(stacks.into_iter().take(MAX_EARLY_STACKS)))
         .filter(|it| !it.is_empty())
 }
@@ -153,32 +173,18 @@ fn find_hover(printer: &HoverPrinter, file: &Arc<ConfigFile>, offset: u32) -> Op
     {
         return Some(hover);
     }
-    let is_terragrunt_file = snapshot.is_terragrunt_file(path);
-    if is_terragrunt_file && let Some(hover) = printer.units(file, offset) {
+    if snapshot.is_terragrunt_file(path)
+        && let Some(hover) = printer.units(file, offset)
+    {
         return Some(hover);
     }
-    // Compare the span first, because it differs more often than the path.
-    let touches = |location: &Location| location.span.touches(offset) && *location.path == *path;
-    let is_at_cursor = |location: &Location| {
-        touches(location)
-            || is_terragrunt_file && touches(&snapshot.written_location(location.clone()))
-    };
     let stacks: Vec<_> = snapshot.stacks_affected_by(path).into_iter().collect();
-    if let Some(hover) = untaggable::hover(snapshot, &stacks, &is_at_cursor) {
+    if let Some(hover) = untaggable::hover(snapshot, &stacks, &is_at(snapshot, path, offset)) {
         return Some(hover);
     }
-    let tag = tag_locations(snapshot, &stacks)
-        .find(|it| is_at_cursor(it))
-        .map(|it| snapshot.written_location(it.clone()).span);
     let block = file.block_at(offset);
     if let Some(block) = block.as_ref().filter(|block| block.resource().is_some()) {
-        let header = Some(block.header).filter(|it| it.touches(offset));
-        let span = header.or(tag)?;
-        let markdown = join_paragraphs([
-            printer.resource(file, block),
-            printer.elsewhere(file, block),
-        ])?;
-        return Some(Hover { markdown, span });
+        return describe_resource(printer, file, block, offset);
     }
     let is_at_cursor_block = |provider: &&ProviderConfig| {
         let id = provider.block.block().id;
@@ -203,7 +209,7 @@ fn find_hover(printer: &HoverPrinter, file: &Arc<ConfigFile>, offset: u32) -> Op
     let span = [base.header]
         .into_iter()
         .chain(defaults)
-        .chain(tag)
+        .chain(find_tag(snapshot, path, offset))
         .find(|it| it.touches(offset))?;
     if !snapshot.supports(provider.source.as_deref()) {
         return None;
@@ -212,22 +218,47 @@ fn find_hover(printer: &HoverPrinter, file: &Arc<ConfigFile>, offset: u32) -> Op
     Some(Hover { markdown, span })
 }
 
-/// Lists the locations of the keys and values of all gantrycd tags in `stacks`.
-fn tag_locations<'a>(
-    snapshot: &'a Snapshot,
-    stacks: &[StackId],
-) -> impl Iterator<Item = &'a Location> {
-    let sections = stacks.iter().flat_map(|index| {
-        let stack = snapshot.stacks.plan(*index);
+fn describe_resource(
+    printer: &HoverPrinter,
+    file: &Arc<ConfigFile>,
+    block: &BlockHeader,
+    offset: u32,
+) -> Option<Hover> {
+    let header = Some(block.header).filter(|it| it.touches(offset));
+    let span = header.or_else(|| find_tag(printer.snapshot, &file.path, offset))?;
+    let markdown = join_paragraphs([
+        printer.resource(file, block),
+        printer.elsewhere(file, block),
+    ])?;
+    Some(Hover { markdown, span })
+}
+
+/// Returns a test for whether a location, or the Terragrunt code that generates it, is at the
+/// cursor.
+fn is_at(snapshot: &Snapshot, path: &Path, offset: u32) -> impl Fn(&Location) -> bool {
+    let is_terragrunt_file = snapshot.is_terragrunt_file(path);
+    // Compare the span first, because it differs more often than the path.
+    let touches = move |it: &Location| it.span.touches(offset) && *it.path == *path;
+    move |it| touches(it) || is_terragrunt_file && touches(&snapshot.written_location(it.clone()))
+}
+
+/// Finds the key or value of a gantrycd tag at the cursor.
+fn find_tag(snapshot: &Snapshot, path: &Path, offset: u32) -> Option<Span> {
+    let stacks = snapshot.stacks_affected_by(path).into_iter();
+    let sections = stacks.flat_map(|index| {
+        let stack = snapshot.stacks.plan(index);
         let resources = stack
             .resource_configs
             .iter()
             .flat_map(|resource| [&resource.own_tags, &resource.provider.default_tags]);
         resources.chain(stack.provider_configs.iter().map(|it| &it.default_tags))
     });
-    sections
+    let is_at_cursor = is_at(snapshot, path, offset);
+    let location = sections
         .flat_map(|section| [&section.identity, &section.realm])
         .flat_map(|tag| tag.key.as_ref().into_iter().chain(tag.location()))
+        .find(|it| is_at_cursor(it))?;
+    Some(snapshot.written_location(location.clone()).span)
 }
 
 /// The context for rendering one hover. Its methods return pieces of Markdown.

@@ -101,19 +101,26 @@ fn resource_hover_does_not_wait_for_all_callers_of_an_edited_module() {
     example.write(MODULE, with_id("first"));
     let mut editor = start_and_pause_planning(&example);
     editor.replace(MODULE, "first", "second");
-    let at = editor.params_at(MODULE, "aws_sqs$0_queue");
-    let hover = editor.send_request("textDocument/hover", at);
-    // A quick analysis would give a better hover, so the server waits briefly.
-    editor.advance(Duration::from_millis(99));
-    assert!(!editor.is_answered(hover));
-    editor.advance(Duration::from_millis(1));
-    let early = editor.answer(hover).unwrap()["contents"]["value"].to_string();
-    assert!(early.contains("`second`"), "{early}");
-    // Only some of the stacks that share the identity have been planned, so they aren't counted.
-    assert!(early.contains("still being analyzed"), "{early}");
-    assert!(!early.contains("Shared by"), "{early}");
+    // A value could differ in the stacks that haven't been planned.
+    let at = editor.params_at(MODULE, "ta$0gs");
+    let value = editor.send_request("textDocument/hover", at);
+    for cursor in ["aws_sqs$0_queue", "resource-$0identity", "sec$0ond"] {
+        let at = editor.params_at(MODULE, cursor);
+        let hover = editor.send_request("textDocument/hover", at);
+        // A quick analysis would give a better hover, so the server waits briefly.
+        editor.advance(Duration::from_millis(99));
+        assert!(!editor.is_answered(hover));
+        editor.advance(Duration::from_millis(1));
+        let early = editor.answer(hover).unwrap()["contents"]["value"].to_string();
+        assert!(early.contains("`second`"), "{early}");
+        // Only some of the stacks that share the identity are planned, so they aren't counted.
+        assert!(early.contains("still being analyzed"), "{early}");
+        assert!(!early.contains("Shared by"), "{early}");
+    }
+    assert!(!editor.is_answered(value));
 
     editor.release(Hold::Plans);
+    assert!(editor.answer(value).unwrap().is_object());
     let (complete, _) = editor.hover_at(MODULE, "aws_sqs$0_queue").unwrap();
     assert!(complete.contains("Shared by 30 stacks"), "{complete}");
     assert!(!complete.contains("still being analyzed"), "{complete}");
