@@ -122,7 +122,8 @@ pub fn resource_hover(
         hints,
         ..HoverPrinter::new(snapshot, editor, path, link)
     };
-    let hover = describe_resource(&printer, file, &file.block_at(offset)?, offset)?;
+    let block = file.block_at(offset).filter(|it| it.resource().is_some())?;
+    let hover = describe_resource(&printer, file, &block, offset)?;
     Some(hover.with_generator(snapshot, path))
 }
 
