@@ -8,6 +8,20 @@ pub struct Versions<T> {
 }
 
 impl<T> Versions<T> {
+    pub fn as_ref(&self) -> Versions<&T> {
+        Versions {
+            old: &self.old,
+            new: &self.new,
+        }
+    }
+
+    pub fn zip<U>(self, other: Versions<U>) -> Versions<(T, U)> {
+        Versions {
+            old: (self.old, other.old),
+            new: (self.new, other.new),
+        }
+    }
+
     /// Applies `function` to both versions, starting with the old one.
     pub fn map<U>(self, mut function: impl FnMut(T) -> U) -> Versions<U> {
         Versions {

@@ -126,6 +126,18 @@ impl Address {
         }
     }
 
+    /// Whether `other` is an instance of the same block, with the same key wherever this address
+    /// has one.
+    pub fn covers(&self, other: &Self) -> bool {
+        let fits = |own: &Option<InstanceKey>, other| own.is_none() || own == other;
+        let (own_calls, other_calls) = (self.module.steps(), other.module.steps());
+        (self.mode, &self.resource_type, &self.name)
+            == (other.mode, &other.resource_type, &other.name)
+            && fits(&self.key, &other.key)
+            && own_calls.len() == other_calls.len()
+            && (own_calls.iter().zip(other_calls)).all(|(a, b)| a.0 == b.0 && fits(&a.1, &b.1))
+    }
+
     /// Like `to_string`, but preallocates enough space for a typical address.
     pub fn to_text(&self) -> String {
         let mut text = String::with_capacity(96);

@@ -78,6 +78,9 @@ pub use states::state_address::{AddressGap, StateAddress};
 pub use states::state_files::{local_state_path, workspace_dir};
 pub use states::state_selection::{WrittenStates, locating_arguments};
 pub use states::workspace_scheme::{BACKEND_RECORD, WorkspaceScheme, recorded_backend};
+pub use variables::candidate_files::{CandidateFile, CandidateFiles};
+pub use variables::environment_files::{EnvironmentFiles, FileEnvironment};
+pub use variables::file_names;
 pub use variables::input_sources::InputSources;
 pub use variables::layers::InputVariables;
 pub use variables::variable_files::{

@@ -3,11 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use gantrycd_analysis::{Acceptance, NamedLoss, Snapshot, find_acceptance};
+use gantrycd_analysis::{
+    Acceptance, NamedLoss, Snapshot, find_acceptance, list_losing_environments,
+};
 use gantrycd_base::text::{describe_stacks, quote};
 use gantrycd_checks::Finding;
 use gantrycd_inputs::project::StackId;
 use gantrycd_plan::Action;
+use gantrycd_plan::causes::EnvironmentLabel;
 use gantrycd_views::report::json::JsonLocation;
 use serde_json::{Value, json};
 
@@ -18,6 +21,7 @@ pub(super) struct AcceptedLoss<'a> {
     codes: BTreeSet<&'a str>,
     has_content: bool,
     consumers: BTreeSet<StackId>,
+    environments: Vec<EnvironmentLabel>,
 }
 
 /// Lists the losses of the accepted `findings`, ordered by stack and address.
@@ -35,6 +39,7 @@ pub(super) fn list<'a>(snapshot: &'a Snapshot, findings: &'a [Finding]) -> Vec<A
                 codes: BTreeSet::new(),
                 has_content: false,
                 consumers: BTreeSet::new(),
+                environments: list_losing_environments(snapshot, loss),
             });
             accepted.codes.insert(finding.code);
             accepted.has_content |= loss.has_content;
@@ -56,6 +61,9 @@ impl AcceptedLoss<'_> {
         if matches!(action, Action::Replace | Action::Rename) && !self.loss.is_cause_assumed {
             line += &format!(" ({})", quote(&self.loss.causes[0]));
         }
+        if !self.environments.is_empty() {
+            line += &format!(" {}", EnvironmentLabel::describe(&self.environments));
+        }
         if self.has_content {
             line += ", losing its contents";
         }
@@ -75,6 +83,7 @@ impl AcceptedLoss<'_> {
             "cause": self.loss.causes[0],
             "codes": self.codes,
             "consumers": Vec::from_iter(self.consumers.iter().map(|it| it.name())),
+            "environments": Vec::from_iter(self.environments.iter().map(|it| it.name())),
             "reason": Some(self.comment.reason()).filter(|it| !it.is_empty()),
             "comment": JsonLocation::new(snapshot, &self.comment.location()),
         })

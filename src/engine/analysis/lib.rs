@@ -65,7 +65,10 @@ pub use losses::unused_comments::{UnusedAcceptance, find_unused_acceptances};
 pub use merge::Branch;
 pub use model::{AbandonedState, DeploymentDifference, NamedLoss, TruncatedSearches};
 pub use revision::affected::{FormerAddress, ObjectChange};
-pub use revision::code_losses::{code_losses, find_missing_move, has_current_state};
+pub use revision::code_losses::{
+    code_losses, find_missing_move, has_current_state, list_losing_environments,
+};
+pub use revision::environments::{candidate_files, is_environment_file};
 pub use revision::former_objects::{FormerObject, former_objects};
 pub use revision::possible_sources::{SourceLosses, find_source_losses};
 pub use revision::retirements::list_retirements;
@@ -77,7 +80,7 @@ pub use snapshot::acceptances::{Acceptance, find_acceptance, is_reviewed};
 pub use snapshot::added_comments::is_comment_added;
 pub use snapshot::bases::{BaseRevision, BaseRevisions};
 pub use snapshot::diff::SnapshotDiff;
-pub use snapshot::edits::{list_edits, locate_deletion, locate_edit};
+pub use snapshot::edits::{list_edits, locate_deletion, locate_edit, locate_former_text};
 pub use snapshot::interrupt::Interrupt;
 pub use snapshot::labels::{ScopeContradiction, find_scope_contradictions, list_set_scopes};
 pub use snapshot::lone_module::{list_module_files, lone_module};

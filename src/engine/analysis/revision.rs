@@ -29,6 +29,7 @@ pub(crate) mod code_losses;
 mod collisions;
 mod defaults;
 pub(crate) mod deployments;
+pub(crate) mod environments;
 mod equal_blocks;
 pub(crate) mod former_objects;
 mod former_outputs;
@@ -284,6 +285,7 @@ impl Revision {
             added_stacks,
             edited_files,
             overlay: overlay.clone(),
+            older_sources: older.sources.clone(),
             unresolved_backends,
             older_unused: older.unused_directories.clone(),
             added: find_added_fingerprints(older, current, &diff.stacks, &successors),

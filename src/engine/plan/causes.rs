@@ -20,9 +20,11 @@
 mod argument_digests;
 mod block_sources;
 mod change_sources;
+mod choices;
 mod deferred_reads;
 mod edit_effects;
 mod edit_reach;
+mod environment_label;
 mod literals;
 mod losses;
 mod output_sources;
@@ -37,11 +39,16 @@ mod suspects;
 pub use argument_digests::InputEdits;
 pub use block_sources::find_change_sources;
 pub use change_sources::{changes_object, locate_replacing_argument};
+pub use choices::{NamedValues, OTHER_VALUE, list_choices};
 pub use edit_effects::CollisionRisk;
-pub use losses::{Defaults, Loss, LossCause, LossDoubt, MissingMove, list_losses, may_be_kept};
+pub use environment_label::{EnvironmentLabel, Input};
+pub use losses::{
+    Defaults, EditedValue, Loss, LossCause, LossDoubt, MissingMove, has_recorded_name, list_losses,
+    may_be_kept, may_have_content,
+};
 pub use output_sources::{find_lost_keys, find_output_sources, find_root_cause_of_output};
 pub use root_causes::find_root_cause;
 pub use setting_edits::list_edited_settings;
 pub use source_locator::{ChangeSource, Likelihood};
 pub use stack_edits::{CallEdit, OlderStack, OutputEdit, ResourceEdit, StackEdits};
-pub use store_reach::{list_store_variables, may_call_store};
+pub use store_reach::{has_stores, list_store_variables, may_call_store};

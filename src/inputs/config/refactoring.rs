@@ -94,6 +94,13 @@ impl MoveEndpoint {
         Some(&self.module.first()?.0)
     }
 
+    /// Whether the address is in the module that `calls` lead to, or is one of those calls.
+    /// Instance keys are ignored.
+    pub fn overlaps_calls(&self, calls: &[ModuleStep]) -> bool {
+        (self.module.len() >= calls.len() || self.resource.is_none())
+            && (self.module.iter().zip(calls)).all(|(own, other)| own.0 == other.0)
+    }
+
     /// Strips the leading module call, so that `module.a.aws_vpc.b` becomes `aws_vpc.b`. Returns
     /// `None` if the address has only one step.
     pub(crate) fn inside_first_call(&self) -> Option<Self> {

@@ -5,7 +5,10 @@
 //! knowing that it is uncertain. Every source contributes *layers*, which are merged in order of
 //! precedence. `input_sources` defines that order.
 
+pub(super) mod candidate_files;
+pub(super) mod environment_files;
 mod external_files;
+pub mod file_names;
 pub(super) mod input_sources;
 pub(super) mod layers;
 mod process_environment;

@@ -20,7 +20,6 @@ use crate::report::describe_gap;
 
 use super::FileQuestion;
 use super::file_pattern::{is_literal, path_from, steps, wildcard_patterns, words};
-use super::home_files::FileUse;
 use super::pipelines::PipelineRun;
 use super::repository::{Repository, StackDirectory, ValueFile};
 
@@ -436,7 +435,7 @@ impl<'a> BackendSearch<'a> {
     fn files_at(&self, home: &Path) -> impl Iterator<Item = &'a ValueFile> {
         let name = std::iter::once(self.directory.own_name());
         self.repository
-            .files_for(home, self.directory, FileUse::Backend(self.kind), name)
+            .files_for(home, self.directory, self.kind, name)
             .into_iter()
             .filter(|file| {
                 let may_set_variables = file.is_variables_file()

@@ -9,29 +9,14 @@ use std::path::Path;
 
 use gantrycd_base::files::file_name;
 use gantrycd_inputs::project::AddressGap;
+use gantrycd_inputs::project::file_names::{COMMON_NAMES, FILLER_WORDS, trim_fillers};
 use gantrycd_inputs::settings::is_environment_name;
 
 use super::backend_files::BackendChoice;
-use super::file_pattern::{SEPARATORS, path_from, with_wildcard};
+use super::file_pattern::{path_from, with_wildcard};
 use super::repository::{Repository, StackDirectory};
 use super::scopes::environment_words;
-use super::var_files::{self, COMMON_NAMES};
-
-/// Words in a variable file's name that aren't part of the environment name.
-const FILLER_WORDS: &[&str] = &[
-    "config",
-    "env",
-    "input",
-    "inputs",
-    "json",
-    "terraform",
-    "tf",
-    "tfvars",
-    "values",
-    "var",
-    "variables",
-    "vars",
-];
+use super::var_files;
 
 /// Guesses a directory's environments from its variable files. Returns `None` unless there are
 /// several, at least one of which has a typical name, and the files can be assigned to stacks
@@ -116,14 +101,4 @@ fn list_possible_names(file: &Path) -> impl Iterator<Item = &str> {
     names.filter(|name| {
         is_environment_name(name) && !COMMON_NAMES.contains(name) && !FILLER_WORDS.contains(name)
     })
-}
-
-/// Strips filler words from both ends of a name, so that `terraform-dev.tfvars` becomes `dev`.
-fn trim_fillers(name: &str) -> &str {
-    match (name.split_once(SEPARATORS), name.rsplit_once(SEPARATORS)) {
-        (Some((word, rest)), _) | (_, Some((rest, word))) if FILLER_WORDS.contains(&word) => {
-            trim_fillers(rest)
-        }
-        _ => name,
-    }
 }

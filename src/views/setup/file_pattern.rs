@@ -9,9 +9,8 @@ use std::ops::Range;
 use std::path::Path;
 
 use gantrycd_base::files::path_text;
+pub(super) use gantrycd_inputs::project::file_names::{SEPARATORS, words};
 use gantrycd_inputs::project::relative;
-
-pub(super) const SEPARATORS: [char; 4] = ['/', '.', '-', '_'];
 
 /// Returns the relative path from `directory` to `file`, using `/` as the separator.
 pub(super) fn path_from(directory: &Path, file: &Path) -> String {
@@ -30,10 +29,6 @@ pub(super) fn is_literal(path: &str) -> bool {
 /// Splits a path at slashes and dots.
 pub(super) fn steps(path: &str) -> impl Iterator<Item = &str> {
     path.split(['/', '.'])
-}
-
-pub(super) fn words(path: &str) -> impl Iterator<Item = &str> {
-    path.split(SEPARATORS)
 }
 
 /// Returns every pattern that can be made by replacing consecutive words of one path segment with

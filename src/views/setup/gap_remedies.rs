@@ -16,7 +16,6 @@ use gantrycd_inputs::project::{
 use gantrycd_plan::{GapReason, LazyStack};
 
 use super::file_pattern::path_from;
-use super::next_step::names_workspace;
 use super::{Advisor, NextStep, environment_advice};
 use crate::report::gap_table::{GapRow, RemedyRule};
 use crate::report::remedy::{
@@ -180,7 +179,7 @@ fn lacks_workspaces(stack: &LazyStack) -> bool {
             .backend
             .as_ref()
             .is_none_or(|it| !it.has_one_workspace())
-        && names_workspace(stack)
+        && stack.names_workspace()
 }
 
 /// Finds the first of a stack's `var_files` that doesn't exist. One missing file makes all

@@ -275,20 +275,8 @@ fn has_other_workspaces(stack: &StackInput, backend: &BackendConfig) -> bool {
     } else {
         stack.find_state_address().is_some()
             && (!matches!(stack.written_states(), WrittenStates::Own)
-                || stack.supports_workspaces() && names_workspace(stack))
+                || stack.supports_workspaces() && stack.names_workspace())
     }
-}
-
-/// Whether a stack's code mentions `terraform.workspace` or `tofu.workspace`. A mention may be in
-/// an unused local value and prove nothing, but it is enough reason to look for other workspaces.
-pub(super) fn names_workspace(stack: &StackInput) -> bool {
-    let nodes = stack.tree.iter().flat_map(|tree| tree.nodes());
-    let mut files = nodes.flat_map(|node| &node.module.files);
-    files.any(|file| {
-        ["terraform.workspace", "tofu.workspace"]
-            .iter()
-            .any(|name| file.source().text().contains(name) && file.code().contains(name))
-    })
 }
 
 /// Whether `terraform init` has saved the full backend configuration in the stack's directory.

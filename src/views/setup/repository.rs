@@ -15,6 +15,7 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::files::Overlay;
 use gantrycd_base::text::Source;
 use gantrycd_inputs::config::{ConfigFile, Module, accepting_backends};
+use gantrycd_inputs::project::file_names::is_template;
 use gantrycd_inputs::project::{
     PatternMatcher, StackInput, is_module_file, is_variables_file, locating_arguments, normalize,
 };
@@ -23,19 +24,12 @@ use gantrycd_language::eval::constant;
 use rayon::prelude::*;
 
 use super::Proposal;
-use super::file_pattern::words;
-use super::home_files::{FileUse, HomeFiles};
-use super::next_step::names_workspace;
+use super::home_files::HomeFiles;
 use super::pipelines::{PipelineRun, find_runs};
 
 /// Files larger than this aren't considered as backend files, which contain just a few arguments
 /// and at most a certificate.
 const MAX_BACKEND_FILE_SIZE: u64 = 16 * 1024;
-
-/// Words in a file name that mark the file as a template or backup, as in `backend.example.hcl`.
-const TEMPLATE_WORDS: &[&str] = &[
-    "bak", "dist", "example", "j2", "orig", "sample", "template", "tftpl", "tmpl", "tpl",
-];
 
 /// The stack directories and candidate files from which `init` derives its proposed settings.
 pub(super) struct Repository<'a> {
@@ -123,7 +117,7 @@ impl<'a> Repository<'a> {
                 name: snapshot.relative(path).into(),
                 module: stacks[0].module()?,
                 stack: stacks[0],
-                names_workspace: names_workspace(stacks[0]),
+                names_workspace: stacks[0].names_workspace(),
                 stacks,
                 runs: runs.remove(path).unwrap_or_default(),
             })
@@ -150,21 +144,21 @@ impl<'a> Repository<'a> {
         }
     }
 
-    /// Returns the files in `home` that may be meant for `directory`, leaving out most files whose
-    /// paths only name other stacks. `names` are the names that may identify the directory in a
-    /// file's path.
+    /// Returns the files in `home` that may configure the backend of `directory`, leaving out most
+    /// files whose paths only name other stacks. `kind` is the backend's type, and `names` are the
+    /// names that may identify the directory in a file's path.
     pub(super) fn files_for<'n>(
         &self,
         home: &Path,
         directory: &StackDirectory,
-        used: FileUse,
+        kind: &str,
         names: impl Iterator<Item = &'n str>,
     ) -> Vec<&ValueFile> {
         match self.files.get(home) {
             Some(files) if home == directory.path || self.directories_in(home).len() == 1 => {
                 files.all.iter().collect()
             }
-            Some(files) => files.general_or_named(used, names),
+            Some(files) => files.general_or_named(kind, names),
             None => Vec::new(),
         }
     }
@@ -271,11 +265,6 @@ fn read_value_files(snapshot: &Snapshot) -> Vec<ValueFile> {
         .filter_map(|path| ValueFile::read(snapshot, path))
         .filter(|file| !is_template(&file.path))
         .collect()
-}
-
-fn is_template(path: &Path) -> bool {
-    let name = path.file_name().unwrap_or_default().to_string_lossy();
-    name.ends_with('~') || words(&name).any(|word| TEMPLATE_WORDS.contains(&word))
 }
 
 impl ValueFile {

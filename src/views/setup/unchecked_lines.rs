@@ -215,10 +215,16 @@ fn group_edits(review: &Snapshot, change: &ChangeReach) -> BTreeMap<Kind, Group>
                 _ if change.files_reaching_data.contains(path) => EditEffect::MayReachData,
                 _ => EditEffect::Changes,
             };
+            let reason = if effect == EditEffect::Changes && change.compared_files.contains(&**path)
+            {
+                "not linked to a stack, so only checked for data loss"
+            } else {
+                "not linked to a stack"
+            };
             let kind = Kind {
                 effect,
                 cause: Cause::File(file),
-                reason: "not linked to a stack".to_owned(),
+                reason: reason.to_owned(),
             };
             let subjects = &mut groups.entry(kind).or_default().subjects;
             subjects.insert(review.relative(path).into(), Subject::default());

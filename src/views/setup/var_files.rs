@@ -12,8 +12,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use gantrycd_analysis::candidate_files;
 use gantrycd_base::files::file_name;
 use gantrycd_base::text::join_names;
+use gantrycd_inputs::project::file_names::{COMMON_NAMES, SAMPLE_WORDS};
 use gantrycd_inputs::project::{
     DEFAULT_WORKSPACE, WrittenStates, is_loaded_automatically, normalize,
 };
@@ -21,18 +23,9 @@ use gantrycd_inputs::project::{
 use super::FileQuestion;
 use super::backend_files::BackendChoice;
 use super::environment_files::names_environment;
-use super::file_pattern::{is_literal, path_from, steps, with_wildcard, words};
-use super::home_files::FileUse;
+use super::file_pattern::{is_literal, path_from, with_wildcard, words};
 use super::repository::{Repository, StackDirectory, ValueFile};
 use super::scopes::environment_words;
-
-/// Names that mark a variable file as shared by all environments, as in `common.tfvars`.
-pub(super) const COMMON_NAMES: &[&str] = &[
-    "all", "base", "common", "defaults", "global", "globals", "shared",
-];
-
-/// Words in a path that suggest the variable file is a sample and may never be applied.
-const SAMPLE_WORDS: &[&str] = &["example", "examples", "sample", "template", "test", "tests"];
 
 /// The `var_files` lists for a directory, keyed by the suffix of the block label: empty, `@NAME` or
 /// `@*`.
@@ -77,15 +70,8 @@ pub(super) fn list_candidate_var_files<'a>(
             ..BackendChoice::default()
         },
     };
-    let mut paths = Vec::new();
-    for home in directory.ancestors() {
-        let files = repository.files_for(home, directory, FileUse::Variables, search.own_names());
-        let files = files
-            .into_iter()
-            .filter(|it| search.may_be_passed_to_stack(it, home));
-        paths.extend(files.map(|it| &*it.path));
-    }
-    paths
+    let files = (directory.ancestors()).flat_map(|home| search.list_candidates(home));
+    files.map(|it| &*it.path).collect()
 }
 
 /// Whether a directory without backend files or environments may still be passed variable files: it
@@ -106,13 +92,13 @@ enum FileRole {
     Environment,
 }
 
-struct VariableSearch<'a> {
+struct VariableSearch<'a, 'b> {
     repository: &'a Repository<'a>,
     directory: &'a StackDirectory<'a>,
-    backend: &'a BackendChoice,
+    backend: &'b BackendChoice,
 }
 
-impl VariableSearch<'_> {
+impl<'a> VariableSearch<'a, '_> {
     fn follow_pipelines(&self) -> Result<VarFileLists, FileQuestion> {
         let mut by_name: BTreeMap<&str, Vec<String>> = BTreeMap::new();
         for run in &self.directory.runs {
@@ -172,16 +158,7 @@ impl VariableSearch<'_> {
         let mut by_file_name = Vec::new();
         for home in self.directory.ancestors() {
             let depth = home.components().count();
-            let files = self.repository.files_for(
-                home,
-                self.directory,
-                FileUse::Variables,
-                self.own_names(),
-            );
-            for file in files
-                .into_iter()
-                .filter(|it| self.may_be_passed_to_stack(it, home))
-            {
+            for file in self.list_candidates(home) {
                 let path = self.path_to(&file.path);
                 if !is_literal(&path) || self.may_be_for_one_environment(file, home) {
                     unclear.insert(&file.path);
@@ -285,7 +262,7 @@ impl VariableSearch<'_> {
         path.starts_with(home)
             && is_literal(&name)
             && names_environment(&name)
-            && !words(&name).any(|it| SAMPLE_WORDS.contains(&it))
+            && !words(&name).any(|it| it == "test" || SAMPLE_WORDS.contains(&it))
             && self.backend.names().next().is_none()
             && self
                 .repository
@@ -329,57 +306,27 @@ impl VariableSearch<'_> {
         !has_one_state || has_alternative && !self.directory.is_in(file_name(folder))
     }
 
-    /// Whether `file` appears to be meant for this directory and has to be passed with `-var-file`.
-    fn may_be_passed_to_stack(&self, file: &ValueFile, home: &Path) -> bool {
-        let is_automatic = is_loaded_automatically(&file.path)
-            && file
-                .path
-                .parent()
-                .is_some_and(|it| self.repository.has_stack(it));
+    /// Lists the files in `home` that appear to be meant for this directory.
+    fn list_candidates(&self, home: &Path) -> Vec<&'a ValueFile> {
+        let environments: Vec<_> = self.backend.names().collect();
+        let candidates = candidate_files(self.repository.snapshot);
+        let files = candidates.list(home, self.directory.stack, &environments);
+        let files = (files.into_iter()).filter_map(|it| self.repository.file(&it.file.path));
+        files.filter(|it| self.fits(it, home)).collect()
+    }
+
+    /// Whether `file` sets enough of this directory's variables, and isn't just a backend file.
+    fn fits(&self, file: &ValueFile, home: &Path) -> bool {
         let declared = self.directory.count_declared(file);
         // A file outside the directory qualifies if the stack declares at least half of its
         // variables. A workspace's file is often shared by several directories, so a quarter is
         // enough if the stack uses `terraform.workspace`.
         let share = if self.directory.names_workspace { 4 } else { 2 };
-        let may_be_shared = || {
-            share * declared >= file.names.len()
-                && !self.mentions_other_stack_directory(&path_from(home, &file.path))
-                && !self.has_counterpart_in_own_folder(&file.path, home)
-        };
-        let fits = declared > 0 && (home == self.directory.path || may_be_shared());
         let is_backend_file = !file.backends.is_empty()
             && (declared < file.names.len() || self.backend_files().any(|(_, it)| it == file.path));
-        file.is_variables_file() && fits && !is_automatic && !is_backend_file
-    }
-
-    /// Whether a file such as `values/dns/dev.tfvars` must be for a different stack, because this
-    /// directory has its own counterpart, `values/network/dev.tfvars`.
-    fn has_counterpart_in_own_folder(&self, file: &Path, home: &Path) -> bool {
-        let Some(folder) = file.parent().filter(|it| *it != home) else {
-            return false;
-        };
-        let name = file_name(folder);
-        let own = folder.with_file_name(self.directory.own_name());
-        own != self.directory.path
-            && !COMMON_NAMES.contains(&name)
-            && !self.own_names().any(|it| it == name)
-            && self.repository.file(&own.join(file_name(file))).is_some()
-    }
-
-    /// Returns the components of the directory's path and the names of its environments.
-    fn own_names(&self) -> impl Iterator<Item = &str> {
-        self.directory.name.split('/').chain(self.backend.names())
-    }
-
-    /// Whether `path` contains the name of another stack's directory. Names that this directory
-    /// shares, and common names such as `shared`, are ignored.
-    fn mentions_other_stack_directory(&self, path: &str) -> bool {
-        let is_own = |step: &str| self.own_names().any(|name| name == step);
-        steps(path).any(|step| {
-            self.repository.own_names.contains(step)
-                && !is_own(step)
-                && !COMMON_NAMES.contains(&step)
-        })
+        declared > 0
+            && (home == self.directory.path || share * declared >= file.names.len())
+            && !is_backend_file
     }
 
     /// Looks for an environment name in `path`. Returns the pattern with that name replaced by `*`,

@@ -13,13 +13,13 @@ use gantrycd_base::files::{file_name, read_text};
 use gantrycd_base::limits::Limit;
 use gantrycd_inputs::config::Module;
 use gantrycd_inputs::project::DEFAULT_WORKSPACE;
+use gantrycd_inputs::project::file_names::COMMON_NAMES;
 use gantrycd_inputs::settings::is_environment_name;
 use rayon::prelude::*;
 use regex::Regex;
 
 use super::environment_files::names_environment;
 use super::repository::{Repository, StackDirectory};
-use super::var_files::COMMON_NAMES;
 
 /// Matches `local.sizes[KEY]` or `lookup(var.sizes, KEY)`.
 static MAP_ACCESS: LazyLock<Regex> = LazyLock::new(|| {

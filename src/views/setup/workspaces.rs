@@ -105,6 +105,7 @@ impl WorkspaceChoice {
         if !is_certain
             && nearest.is_none()
             && matches!(directory.stack.written_states(), WrittenStates::Own)
+            && !has_file_for_each_environment(repository, directory)
         {
             return;
         }
@@ -140,6 +141,16 @@ impl WorkspaceChoice {
             }
         }
     }
+}
+
+/// Whether the directory has files of its own such as `dev.tfvars` and `prod.tfvars`, which can't
+/// both be for one state.
+fn has_file_for_each_environment(repository: &Repository, directory: &StackDirectory) -> bool {
+    let hints = BTreeSet::new();
+    let names = find_names(repository, directory, &hints);
+    let files = var_files::list_candidate_var_files(repository, directory, &hints);
+    names.iter().filter(|it| names_environment(it)).count() > 1
+        && files.iter().all(|it| it.starts_with(directory.path))
 }
 
 /// Infers workspace names from the directory's variable files. `hints` are the names suggested by

@@ -15,13 +15,18 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use gantrycd_base::files::file_name;
 use gantrycd_base::text::{Source, Span};
 use gantrycd_inputs::config::ConfigFile;
-use gantrycd_inputs::project::{is_module_file, may_set_variables};
+use gantrycd_inputs::project::{
+    CandidateFile, is_module_file, is_variables_file, may_set_variables,
+};
 use gantrycd_language::syntax::{Body, Expression};
 use gantrycd_plan::LazyStack;
 use gantrycd_plan::causes::InputEdits;
 
+use super::code_losses::environment_outcomes;
+use super::environments::candidate_files;
 use super::unchecked_edits::reaches_store;
 use crate::snapshot::Snapshot;
 use crate::snapshot::revision::Revision;
@@ -70,6 +75,21 @@ impl ChangedFiles {
             deleted_with_resources,
             edited_names,
         }
+    }
+
+    /// Whether the change edits what a loaded file outside of modules defines.
+    pub(super) fn has(&self, path: &Path) -> bool {
+        self.edited_names.contains_key(path)
+    }
+
+    pub(super) fn list_edited_names(&self, path: &Path) -> impl Iterator<Item = &str> {
+        let names = self.edited_names.get(path).into_iter().flatten();
+        names.map(|it| &**it)
+    }
+
+    pub(super) fn list_variable_files(&self) -> impl Iterator<Item = &Path> {
+        let paths = self.edited_names.keys().map(|it| &**it);
+        paths.filter(|it| is_variables_file(file_name(it)))
     }
 
     /// Whether `stack` takes values from an edited variable, backend or Terragrunt file.
@@ -133,15 +153,28 @@ impl ChangedFiles {
     }
 
     /// Whether a variable file that no stack is known to use edits a variable that a store depends
-    /// on. A file inside a stack's directory is only matched with that stack.
+    /// on, unless the stack was compared with that file. A file inside a stack's directory is only
+    /// matched with that stack.
     pub(super) fn may_reach_store(&self, snapshot: &Snapshot, path: &Path) -> bool {
         let Some(names) = self.edited_names.get(path) else {
             return false;
         };
-        let stacks = snapshot.stacks.iter_lazy();
-        let stacks = stacks.filter(|it| it.var_files.is_none() && it.plan.is_none());
+        let (files, outcomes) = (candidate_files(snapshot), environment_outcomes(snapshot));
+        let is_placed = files.get(path).is_some_and(CandidateFile::names_stack)
+            || outcomes.values().any(|it| it.files.compared.contains(path));
+        let stacks = snapshot.stacks.iter_lazy().filter(|it| {
+            it.var_files.is_none()
+                && it.plan.is_none()
+                && (!is_placed || files.may_be_for(path, it))
+        });
         let (own, others): (Vec<_>, Vec<_>) = stacks.partition(|it| may_set_variables(it, path));
-        let candidates = if own.is_empty() { others } else { own };
+        let mut candidates = if own.is_empty() { others } else { own };
+        candidates.retain(|stack| {
+            let files = outcomes.get(&stack.id).map(|it| &it.files);
+            files.is_none_or(|it| {
+                !it.compared.contains(path) && !(is_placed && it.ruled_out.contains(path))
+            })
+        });
         (candidates.iter()).any(|stack| names.iter().any(|name| reaches_store(stack, name)))
     }
 

@@ -24,6 +24,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use gantrycd_claims::{RowRef, User, links_to_blocks, output_readers};
 use gantrycd_identity::overlap::{
@@ -32,12 +33,14 @@ use gantrycd_identity::overlap::{
 use gantrycd_identity::{Address, ResourceType, TagScheme, output_address};
 use gantrycd_inputs::project::{RowId, StackId};
 use gantrycd_language::eval::Location;
-use gantrycd_plan::causes::{InputEdits, OlderStack, OutputEdit, ResourceEdit, StackEdits};
+use gantrycd_plan::causes::{InputEdits, Loss, OlderStack, OutputEdit, ResourceEdit, StackEdits};
 use gantrycd_plan::uses::{find_search, searchable_objects};
 use gantrycd_plan::{Action, GapReason, LazyStack, Stack, overlap_uses_of_row};
 use rayon::prelude::*;
 
 use super::changed_files::ChangedFiles;
+use super::code_losses::{code_losses, environment_outcomes};
+use super::environments::EnvironmentOutcomes;
 use super::has_other_inputs;
 use super::unchecked_edits::{EditAudit, UncheckedEdit, list_outside_blocks};
 use crate::harm::origins::has_newly_unread_code;
@@ -56,6 +59,8 @@ pub struct ChangeReach {
     pub unassigned_files: Vec<PathBuf>,
     /// Those of the `unassigned_files` that may change a value on which a store depends.
     pub files_reaching_data: BTreeSet<PathBuf>,
+    /// The variable files that were compared as environments, which only checks them for data loss.
+    pub compared_files: BTreeSet<Arc<Path>>,
     /// Whether the change may edit or remove an object or output. If not, it can't take anything
     /// away from another stack.
     changes_objects: bool,
@@ -96,6 +101,8 @@ impl ChangeReach {
             it.plan.is_some()
                 || revision.is_some_and(|all| all.edits(it.id))
                 || files.has_values_of(it)
+                || (environment_outcomes(snapshot).get(&it.id))
+                    .is_some_and(|it| it.has_risky_edits())
         });
         let changed: Vec<_> = changed.collect();
         if changed.is_empty() && revision.is_none() {
@@ -113,6 +120,9 @@ impl ChangeReach {
             unchecked: list_outside_blocks(snapshot, &files),
             unassigned_files: files.list_unassigned(snapshot),
             changes_objects: deletes_stacks,
+            compared_files: (environment_outcomes(snapshot).values())
+                .flat_map(|it| it.files.compared.clone())
+                .collect(),
             ..Self::default()
         };
         let unassigned = reach.unassigned_files.iter();
@@ -147,6 +157,8 @@ impl ChangeReach {
                 Some(old) => Some(&**old),
                 None => (!it.is_new_stack(lazy.id) && lazy.plan.is_none()).then_some(lazy),
             });
+        let environments =
+            (environment_outcomes(snapshot).get(&lazy.id)).zip(code_losses(snapshot).get(&lazy.id));
         // Work on a temporary copy, so that the rows we unpack from their compact form are freed
         // afterwards.
         let snapshot = &snapshot.with_temporary(lazy.id);
@@ -155,7 +167,8 @@ impl ChangeReach {
         let edits = match (stack.saved_plan(), old) {
             (Some(plan), _) => StackEdits::from_plan(stack, plan),
             (None, Some(old)) => {
-                search.find_edits_since(old, &files.find_input_edits(snapshot, old, lazy))
+                let input_edits = files.find_input_edits(snapshot, old, lazy);
+                search.find_edits_since(old, &input_edits, environments)
             }
             (None, None) => StackEdits::for_new_stack(stack),
         };
@@ -195,6 +208,7 @@ impl ChangeReach {
             unchecked,
             unassigned_files: Vec::new(),
             files_reaching_data: BTreeSet::new(),
+            compared_files: BTreeSet::new(),
             stacks: BTreeSet::from([stack.id]),
             own_gaps: reasons
                 .into_iter()
@@ -301,7 +315,12 @@ impl<'a> UserSearch<'a> {
         search
     }
 
-    fn find_edits_since(&self, old: &LazyStack, input_edits: &InputEdits) -> StackEdits {
+    fn find_edits_since(
+        &self,
+        old: &LazyStack,
+        input_edits: &InputEdits,
+        environments: Option<(&EnvironmentOutcomes, &Vec<Loss>)>,
+    ) -> StackEdits {
         let new = self.snapshot.stacks.lazy(self.stack.id);
         let older = OlderStack {
             context: &old.evaluation_context(),
@@ -318,6 +337,9 @@ impl<'a> UserSearch<'a> {
             input_edits,
         };
         let mut edits = StackEdits::between(&older, self.stack);
+        if let Some((environments, losses)) = environments {
+            environments.refine_edits(&mut edits, old, losses);
+        }
         if has_newly_unread_code(self.snapshot, new.id) {
             // Part of the code has become unreadable, so values and blocks may only appear to have
             // changed or vanished. Keep just the removals that are certain.

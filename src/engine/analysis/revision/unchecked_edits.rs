@@ -30,6 +30,7 @@ use gantrycd_plan::causes::{
 use gantrycd_plan::{Action, GapReason, LazyStack, ResolvedRow, Stack, StackContext};
 
 use super::changed_files::ChangedFiles;
+use super::code_losses::code_losses;
 use crate::harm::overview::stack_moves;
 use crate::revision::touched::TouchedObject;
 use crate::snapshot::Snapshot;
@@ -38,8 +39,8 @@ pub(super) use other_stacks::OtherStacks;
 use other_stacks::is_state_unknown;
 use outside_blocks::{declares, find_file_effect, is_store};
 pub(super) use outside_blocks::{list_outside_blocks, reaches_store};
-pub(super) use resources::find_gap;
-use resources::{find_effect, list_replacement_causes};
+use resources::find_effect;
+pub(super) use resources::{find_gap, list_replacement_causes};
 
 pub struct UncheckedEdit {
     /// What was edited: a block's address, the name of a variable or output, or a file's path.
@@ -263,8 +264,16 @@ impl EditAudit<'_> {
             .retain(|name| !suggests_update(name) && !["source", "version"].contains(&&**name));
         let holds_data =
             || ModulePath::parse(call).is_some_and(|it| may_call_store(self.stack, &it));
+        let is_lost = || {
+            let mut losses = code_losses(self.snapshot)
+                .get(&self.stack.id)
+                .into_iter()
+                .flatten();
+            losses.any(|it| it.address.without_keys().to_string() == call)
+        };
         let effect = match edit.action {
             Action::Update if !arguments.is_empty() && holds_data() => EditEffect::MayReachData,
+            Action::Unknown if is_lost() => EditEffect::DeletesInstances,
             Action::Unknown if holds_data() => EditEffect::MayDeleteData,
             Action::Unknown if edit.has_unknown_instances => EditEffect::MayChangeInstances,
             action => action.into(),

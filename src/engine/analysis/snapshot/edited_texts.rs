@@ -147,17 +147,20 @@ impl EditedText {
         let Some(new) = &self.new else {
             return Some(Span::empty_at(0));
         };
-        let offset = skip_block(new, hunk.follow(header.start, self.texts()));
         // Neither Neovim nor code hosts such as GitHub show a line after the final newline.
-        let last = new.source().text().len().saturating_sub(1) as u32;
-        let start = new.source().line_start(offset.min(last));
-        Some(Span::empty_at(start as usize))
+        self.locate_line(skip_block(new, hunk.follow(header.start, self.texts())))
     }
 
     /// Returns `location` if its text was edited, or if the argument or block that starts there
-    /// was. For a block header with only one edited line in its body, returns that line instead.
+    /// was. For a block header with only one edited line in its body, returns that line instead. An
+    /// empty span is edited if code was deleted there.
     pub(super) fn locate_edit(&self, location: &Location) -> Option<Location> {
         let file = self.new.as_ref()?;
+        let is_deletion =
+            |it: &Hunk| !it.old.is_empty() && self.locate_line(it.new.end) == Some(location.span);
+        if location.span.is_empty() && self.hunks().iter().any(is_deletion) {
+            return Some(location.clone());
+        }
         let extent = find_extent(file, location.span);
         let mut inside: Vec<_> = self
             .hunks()
@@ -194,15 +197,38 @@ impl EditedText {
     pub(super) fn list_edits(&self) -> Vec<Span> {
         let Versions { old, new } = self.texts();
         let edits = self.hunks().iter().filter_map(|hunk| {
-            let start = self
-                .new
-                .as_ref()?
-                .source()
-                .line_start(hunk.new.start.min(new.len().saturating_sub(1) as u32));
-            let deletion = find_code(old, hunk.old).map(|_| Span::empty_at(start as usize));
-            find_code(new, hunk.new).or(deletion)
+            let line = self.locate_line(hunk.new.start)?;
+            find_code(new, hunk.new).or(find_code(old, hunk.old).map(|_| line))
         });
         edits.collect()
+    }
+
+    /// Locates the edit that took away `old`, a span in the old text. That is the line which
+    /// replaces it, or an empty span if the edit has fewer lines and so deletes it.
+    pub(super) fn locate_former_text(&self, old: Span) -> Option<Span> {
+        let mut hunks = self.hunks().iter();
+        let hunk = hunks.find(|it| it.old.start < old.end && old.start < it.old.end)?;
+        let texts = self.texts();
+        let before = texts.old.get(hunk.old.range().start..old.range().start);
+        let line = before.map_or(0, |it| it.matches('\n').count());
+        match list_line_starts(texts.new, hunk.new).get(line) {
+            Some(start) => find_code(
+                texts.new,
+                Span {
+                    start: *start,
+                    ..hunk.new
+                },
+            ),
+            None => None,
+        }
+        .or_else(|| self.locate_line(hunk.new.end))
+    }
+
+    /// Returns an empty span at the start of the line with `offset`, or else of the last line.
+    fn locate_line(&self, offset: u32) -> Option<Span> {
+        let source = self.new.as_ref()?.source();
+        let last = source.text().len().saturating_sub(1) as u32;
+        Some(Span::empty_at(source.line_start(offset.min(last)) as usize))
     }
 }
 

@@ -255,6 +255,15 @@ pub fn locate_deletion(
         .find_map(|(path, edited)| Some(Location::new(path, edited.locate_deletion(&header)?)))
 }
 
+/// Locates the edit that removed or rewrote some text of the base revision.
+pub fn locate_former_text(snapshot: &Snapshot, old: &Location) -> Option<Location> {
+    let edited = snapshot.changed_texts()?.0.get(&old.path)?;
+    Some(Location::new(
+        &old.path,
+        edited.locate_former_text(old.span)?,
+    ))
+}
+
 /// Lists the first line of each edit since the base revision, in the files that satisfy
 /// `is_wanted`.
 pub fn list_edits(snapshot: &Snapshot, is_wanted: impl Fn(&Path) -> bool) -> Vec<Location> {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use gantrycd_base::files::Overlay;
 use gantrycd_identity::Address;
-use gantrycd_inputs::project::{StackId, StateAddress, UnusedDirectory};
+use gantrycd_inputs::project::{InputSources, StackId, StateAddress, UnusedDirectory};
 use gantrycd_plan::moves::{MoveFingerprint, PastedBlock, select_declared};
 use gantrycd_plan::{GapReason, LazyStack};
 
@@ -34,6 +34,8 @@ pub struct Revision {
     pub(crate) edited_files: EditedTexts,
     /// The base revision's version of each changed file.
     pub(crate) overlay: Overlay,
+    /// The base revision's variable files and settings.
+    pub(crate) older_sources: Arc<InputSources>,
     /// The stacks whose backend or directory changed, but whose state address isn't fully known in
     /// at least one revision.
     pub(crate) unresolved_backends: Vec<StackId>,

@@ -65,6 +65,7 @@ impl NamedChange {
             verb,
             noun: object_noun(&address.resource_type).into(),
             name: quote(address).into(),
+            environments: None,
             reason: resolved.change.evidence.describe_cause(),
             location: snapshot
                 .change_location(row)
@@ -88,6 +89,7 @@ impl NamedChange {
             },
             noun: OUTPUT.into(),
             name: format!("the output {}", quote(name)).into(),
+            environments: None,
             reason: None,
             location: None,
             argument: None,

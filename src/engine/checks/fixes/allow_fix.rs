@@ -14,7 +14,7 @@ use gantrycd_analysis::Snapshot;
 use gantrycd_base::text::Span;
 use gantrycd_claims::Harm;
 use gantrycd_inputs::config::ALLOW;
-use gantrycd_inputs::project::StackId;
+use gantrycd_inputs::project::{StackId, may_set_variables};
 use gantrycd_language::eval::Location;
 
 use super::forget_fix::{append_block, can_write_blocks_to};
@@ -74,6 +74,7 @@ pub(crate) fn locate_acceptance(
     let mut places = preferred.into_iter().cloned().chain(unit).chain(files);
     places.find(|Location { path, .. }| {
         let is_own = path.parent() == Some(&stack.directory)
+            || may_set_variables(stack, path)
             || snapshot.stacks_given_file(path).eq([stack.id]);
         is_own
             && snapshot

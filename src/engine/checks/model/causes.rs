@@ -114,6 +114,8 @@ pub(crate) struct NamedChange {
     pub(crate) noun: Box<str>,
     /// The quoted resource address, or a phrase such as ``the output `vpc_id` ``.
     pub(crate) name: Box<str>,
+    /// Where the change happens if not everywhere, as in "in environment `prod`".
+    pub(crate) environments: Option<String>,
     /// Why the change happens, as a clause that can follow "because".
     pub(crate) reason: Option<String>,
     /// Where findings about the resource or output are reported.

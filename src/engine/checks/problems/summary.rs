@@ -356,13 +356,18 @@ impl<'a> ProblemSummary<'a> {
             .iter()
             .map(|(_, root_cause)| &root_cause.name)
             .collect();
-        let change = format!(
+        let mut change = format!(
             "{} {} {}",
             describe_stacks(stacks.iter()),
             self.verb(),
             join_briefly(names.len(), &names)
         );
         let mut root_causes = self.root_causes.iter().map(|(_, root_cause)| root_cause);
+        if let Some(environments) = &self.first().environments
+            && (root_causes.clone()).all(|it| it.environments == self.first().environments)
+        {
+            change += &format!(" {environments}");
+        }
         let is_common = root_causes.clone().all(|it| it.reason == *reason);
         match reason {
             Some(reason)

@@ -45,7 +45,7 @@ type Selector = Option<InstanceKey>;
 
 /// Edits outside a stack's modules that may have changed an unknown value. Comparing the values
 /// wouldn't reveal them.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct InputEdits {
     /// The variables whose definition was edited in a variable file or a Terragrunt file.
     pub variables: BTreeSet<Box<str>>,
@@ -192,6 +192,15 @@ impl<'a> Digester<'a> {
     }
 }
 
+pub(super) fn list_differences(old: &ArgumentDigests, new: &ArgumentDigests) -> Vec<Box<str>> {
+    let names: BTreeSet<_> = old.keys().chain(new.keys()).collect();
+    names
+        .into_iter()
+        .filter(|name| old.get(*name) != new.get(*name))
+        .cloned()
+        .collect()
+}
+
 pub(super) fn hash(content: impl Hash) -> u64 {
     FxBuildHasher.hash_one(content)
 }
@@ -213,7 +222,7 @@ fn digest_nested(value: &Value, path: &str) -> Option<u64> {
 }
 
 /// Digests the selected part of a value, ignoring locations, marks and collection types.
-fn digest_value(value: &Value, path: &[Selector]) -> u64 {
+pub(super) fn digest_value(value: &Value, path: &[Selector]) -> u64 {
     if let [Some(key), rest @ ..] = path {
         return select(value, key).map_or(0, |part| digest_value(part, rest));
     }

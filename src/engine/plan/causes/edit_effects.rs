@@ -100,11 +100,11 @@ pub(super) fn list_replacing_arguments(
     edit: &ResourceEdit,
     versions: Versions<(&StackVersion, &BlockInstance)>,
 ) -> Vec<Box<str>> {
-    let stack = versions.new.0.plan;
+    let stack = versions.new.0.evaluation().stack;
     let is_edited = |name: &str| edit.arguments.iter().any(|it| **it == *name);
-    let agrees_with_state = edit.row.is_some_and(|row| {
-        let extras = &stack.rows[row].extras;
-        stack.record(row).is_some()
+    let agrees_with_state = (versions.new.0.plan.zip(edit.row)).is_some_and(|(plan, row)| {
+        let extras = &plan.rows[row].extras;
+        plan.record(row).is_some()
             && extras.uncertainty.is_none()
             && extras.replacement_uncertainty.is_none()
     });

@@ -11,10 +11,12 @@
 //! Wherever this table exists, the edit replaces it. What we don't know only becomes a
 //! [`LossDoubt`]. It takes evidence to clear a loss, such as `count = 0` or a `moved` block.
 
+mod edited_values;
 mod missing_moves;
 mod protection;
 mod removals;
 mod replacements;
+mod unread_calls;
 
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,16 +24,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use gantrycd_base::versions::Versions;
 use gantrycd_identity::{Address, ResourceType};
 use gantrycd_inputs::config::BlockRef;
-use gantrycd_language::eval::Location;
+use gantrycd_language::eval::{Location, PartialText};
 
 use super::argument_digests::{Digester, InputEdits};
+use super::choices::OTHER_VALUE;
+use super::environment_label::EnvironmentLabel;
 use super::stack_edits::select_inputs;
 use super::stack_version::{Declared, list_resources};
 use crate::evaluation::{BlockInstance, Evaluation, InstanceId, ModuleSymbol, Moves};
 use crate::model::StackContext;
 use crate::predict::{find_removed_block, removed_block_destroys};
+pub use edited_values::EditedValue;
+use edited_values::list_edited_values;
 pub use missing_moves::MissingMove;
 use removals::Fate;
+pub use replacements::has_recorded_name;
+use unread_calls::{CALL, call_at};
 
 /// An object with contents that the edit destroys or replaces.
 #[derive(Clone)]
@@ -44,6 +52,34 @@ pub struct Loss {
     pub doubts: Vec<LossDoubt>,
     /// The definitions outside the block that the cause depends on, such as locals.
     pub sources: Vec<Location>,
+    /// The edits to root variables that are most likely the cause.
+    pub edited_values: Vec<EditedValue>,
+}
+
+impl Loss {
+    /// Whether the address is that of a module call, whose contents are unknown.
+    pub fn is_call(&self) -> bool {
+        is_call(&self.address)
+    }
+
+    /// Whether the resource instance at `address` is, or may be, among what is lost.
+    pub fn includes(&self, address: &Address) -> bool {
+        let depth = self.address.module.steps().len();
+        let steps = address.module.steps();
+        match steps.get(depth).filter(|_| self.is_call()) {
+            Some((name, key)) => self.address.covers(&Address {
+                module: steps[..depth].iter().cloned().collect(),
+                name: name.as_str().into(),
+                key: key.clone(),
+                ..self.address.clone()
+            }),
+            None => self.address.covers(address),
+        }
+    }
+}
+
+fn is_call(address: &Address) -> bool {
+    &*address.resource_type == CALL
 }
 
 #[derive(Clone)]
@@ -62,6 +98,8 @@ pub enum LossCause {
 /// Something that may prevent a [`Loss`].
 #[derive(Clone, PartialEq, Eq)]
 pub enum LossDoubt {
+    /// The loss occurs in these environments, which the code names but nothing shows to exist.
+    Environments(Vec<EnvironmentLabel>),
     /// The block may never have had an instance.
     UnknownInstances,
     /// The loss depends on the defaults of these variables, which a pipeline may override.
@@ -70,6 +108,8 @@ pub enum LossDoubt {
     MayBeKept(&'static str),
     /// The plan fails until `prevent_destroy` is removed.
     PreventDestroy,
+    /// Only its name or source suggests that the module holds data.
+    UnreadModule { can_download: bool },
 }
 
 /// How a comparison treats the root variables that only have a default.
@@ -107,7 +147,7 @@ pub fn list_losses(
     let targets = comparison.find_targets(&stores);
     let losses = (stores.iter().zip(targets))
         .filter_map(|((address, declared), target)| comparison.judge(address, *declared, target?));
-    losses.collect()
+    losses.chain(comparison.list_call_losses()).collect()
 }
 
 /// Whether a `moved` or `removed` block may keep the object at `address`, which the stack no longer
@@ -118,7 +158,8 @@ pub fn may_be_kept(stack: &StackContext, address: &Address) -> bool {
         || (stack.tree.as_ref()).is_some_and(|tree| Moves::new(tree, stack).may_move(address))
 }
 
-fn may_have_content(resource_type: &str) -> bool {
+/// Whether destroying an object of this type can be a loss, at least for some of its settings.
+pub fn may_have_content(resource_type: &str) -> bool {
     let known = ResourceType::find(resource_type);
     known.has_content() || !known.holds_data_if_ignored.is_empty()
 }
@@ -159,6 +200,12 @@ impl<'a> Comparison<'a> {
                     new: &new,
                 };
                 let argument = self.find_replacing_argument(&target, blocks, 0)?;
+                // `"orders-${var.env}"` may well be `"orders-dev"` for every value that isn't
+                // named.
+                if has_other_value(before, &old, argument) != has_other_value(after, &new, argument)
+                {
+                    return None;
+                }
                 (LossCause::Replaced(argument), Some(new))
             }
         };
@@ -170,24 +217,47 @@ impl<'a> Comparison<'a> {
         if declared.is_placeholder {
             doubts.push(LossDoubt::UnknownInstances);
         }
-        let traces = Versions {
-            old: trace(before, address, &cause),
-            new: trace(after, &target, &cause),
-        };
+        Some(self.trace_loss(address, target, cause, doubts))
+    }
+
+    /// Completes a loss with the variables and locals that its cause depends on.
+    fn trace_loss(
+        &self,
+        address: &Address,
+        target: Address,
+        cause: LossCause,
+        mut doubts: Vec<LossDoubt>,
+    ) -> Loss {
+        let (old, old_text) = trace(&self.before.evaluation, address, &cause);
+        let (new, _) = trace(&self.after.evaluation, &target, &cause);
         if self.defaults == Defaults::Assumed {
-            let names = [&traces.old, &traces.new]
-                .into_iter()
-                .flat_map(list_used_defaults);
+            let names = [&old, &new].into_iter().flat_map(list_used_defaults);
             doubts.push(LossDoubt::Defaults(names.collect()));
         }
-        Some(Loss {
+        let traces = Versions {
+            old: &old,
+            new: &new,
+        };
+        let edited_values = list_edited_values(traces, address, &old_text);
+        let mut sources = locate_definitions(&new);
+        sources.retain(|source| (edited_values.iter()).all(|it| it.location().path != source.path));
+        Loss {
             address: address.clone(),
             new_address: target,
             cause,
             doubts,
-            sources: locate_definitions(&traces.new),
-        })
+            sources,
+            edited_values,
+        }
     }
+}
+
+/// Whether an argument contains the stand-in for the values that the code doesn't name.
+fn has_other_value(evaluation: &Evaluation, block: &BlockInstance, path: &str) -> bool {
+    let value = evaluation.argument_at(block, path);
+    let partial = value.to_partial_text();
+    let mut texts = value.list_texts().into_iter().chain(partial.texts());
+    texts.any(|it| it.to_ascii_lowercase().contains(OTHER_VALUE))
 }
 
 /// Iterates over a block instance and the module calls that lead to it, innermost first.
@@ -201,16 +271,26 @@ pub(super) fn with_calls<'a>(
 }
 
 /// Evaluates nothing but what `cause` depends on, so that the returned evaluation's cache shows
-/// which variables and locals those are.
-fn trace<'a>(evaluation: &Evaluation<'a>, address: &Address, cause: &LossCause) -> Evaluation<'a> {
+/// which variables and locals those are. Also returns the argument that forces replacement, if any.
+fn trace<'a>(
+    evaluation: &Evaluation<'a>,
+    address: &Address,
+    cause: &LossCause,
+) -> (Evaluation<'a>, PartialText) {
     let fresh = evaluation.with_inputs(evaluation.inputs);
     // Finding the instance evaluates each `count` and `for_each` on the way.
-    if let Some(resource) = fresh.resource_at(address)
-        && let LossCause::Replaced(path) = cause
-    {
-        fresh.argument_at(&resource, path);
-    }
-    fresh
+    let block = if is_call(address) {
+        call_at(&fresh, address)
+    } else {
+        fresh.resource_at(address)
+    };
+    let text = match (block, cause) {
+        (Some(block), LossCause::Replaced(path)) => {
+            fresh.argument_at(&block, path).to_partial_text()
+        }
+        _ => PartialText::from(""),
+    };
+    (fresh, text)
 }
 
 fn list_used_defaults(trace: &Evaluation) -> Vec<Box<str>> {

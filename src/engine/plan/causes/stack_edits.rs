@@ -21,12 +21,15 @@ use gantrycd_inputs::project::{InputVariables, NodeId, ResourceId, RowId};
 use gantrycd_inputs::state::saved_plan::{ResourceAction, SavedPlan};
 use gantrycd_language::eval::Value;
 
-use super::argument_digests::{ArgumentDigests, InputEdits, has_same_value};
+use super::argument_digests::{ArgumentDigests, InputEdits, has_same_value, list_differences};
 use super::deferred_reads::{DEPENDS_ON, list_deferred_stores};
 use super::edit_effects::{CollisionRisk, list_replacing_arguments};
 use super::edit_reach::find_reached_nodes;
+use super::losses::may_have_content;
 use super::stack_version::{Declared, StackVersion, index_rows, list_resources};
+use super::store_reach::list_store_calls;
 use crate::evaluation::{Evaluation, Moves};
+use crate::model::uncertainty::module_address;
 use crate::model::{Action, GapReason, ScopeKey, Stack, StackContext};
 use crate::predict::{find_removed_block, removed_block_destroys};
 
@@ -45,6 +48,7 @@ pub struct StackEdits {
     pub imports: Vec<String>,
 }
 
+#[derive(Clone)]
 pub struct ResourceEdit {
     pub address: Address,
     pub row: Option<RowId>,
@@ -64,6 +68,7 @@ pub struct ResourceEdit {
     pub collision_risk: CollisionRisk,
 }
 
+#[derive(Clone)]
 pub struct CallEdit {
     /// What the edit does to the call. It's `Unknown` if the call may lose instances.
     pub action: Action,
@@ -156,7 +161,7 @@ impl StackEdits {
             outputs: outputs.collect(),
             ..Self::default()
         };
-        if let Some(version) = StackVersion::new(stack, &stack.input_variables, stack, None) {
+        if let Some(version) = StackVersion::new(stack, &stack.input_variables, Some(stack), None) {
             edits.assess_new_resources(&version);
         }
         edits
@@ -165,7 +170,8 @@ impl StackEdits {
     /// Lists everything in a stack as added, for a stack that doesn't exist in the base revision.
     pub fn for_new_stack(stack: &Stack) -> Self {
         let mut edits = Self::default();
-        let Some(version) = StackVersion::new(stack, &stack.input_variables, stack, None) else {
+        let Some(version) = StackVersion::new(stack, &stack.input_variables, Some(stack), None)
+        else {
             return edits;
         };
         for (address, declared) in list_resources(version.evaluation(), |_| true) {
@@ -195,16 +201,12 @@ impl StackEdits {
         let hides_defaults =
             old.context.has_unverifiable_defaults() && new.has_unverifiable_defaults();
         let [old_inputs, new_inputs] = select_inputs(old.context, new, hides_defaults);
-        let before = StackVersion::new(old.context, &old_inputs, old.plan, None);
-        let after = StackVersion::new(new, &new_inputs, new, Some(old.input_edits));
+        let before = StackVersion::new(old.context, &old_inputs, Some(old.plan), None);
+        let after = StackVersion::new(new, &new_inputs, Some(new), Some(old.input_edits));
         let (Some(before), Some(mut after)) = (before, after) else {
             return Self::for_new_stack(new);
         };
-        let resources = Versions {
-            old: list_resources(before.evaluation(), |_| true),
-            new: list_resources(after.evaluation(), |_| true),
-        };
-        after.digester.old_addresses = find_moves(after.evaluation(), &resources);
+        let resources = pair_resources(&before, &mut after);
         let reached = old
             .has_same_inputs
             .then(|| find_reached_nodes(&before.digester, &after.digester));
@@ -216,13 +218,58 @@ impl StackEdits {
         let mut edits = Self {
             resources: comparison.compare_resources(resources),
             outputs: comparison.compare_outputs(),
-            unread_calls: comparison.compare_unread_calls(),
+            unread_calls: comparison.compare_unread_calls(|_| true),
             providers: comparison.compare_providers(),
             imports: comparison.compare_imports(),
         };
         comparison.add_deferred_stores(&mut edits.resources);
         edits.assess_new_resources(&after);
         edits
+    }
+
+    /// Lists the edits to existing stores, and to the calls of unread modules that may hold some,
+    /// from the code alone.
+    pub fn for_stores(
+        stacks: Versions<&StackContext>,
+        input_edits: &InputEdits,
+        hides_defaults: bool,
+    ) -> Self {
+        let [old_inputs, new_inputs] = select_inputs(stacks.old, stacks.new, hides_defaults);
+        let before = StackVersion::new(stacks.old, &old_inputs, None, None);
+        let after = StackVersion::new(stacks.new, &new_inputs, None, Some(input_edits));
+        let (Some(before), Some(mut after)) = (before, after) else {
+            return Self::default();
+        };
+        let resources = pair_resources(&before, &mut after).map(|mut all| {
+            all.retain(|address, _| may_have_content(&address.resource_type));
+            all
+        });
+        let comparison = Comparison {
+            before: &before,
+            after: &after,
+            reached: None,
+        };
+        let mut resources = comparison.compare_resources(resources);
+        comparison.add_deferred_stores(&mut resources);
+        resources.retain(|it| it.action != Action::Create);
+        let old = before.evaluation();
+        let calls = list_store_calls(stacks.old).into_iter();
+        let calls = calls.filter(|(node, block, _)| {
+            !(old.list_instances(*node, &old.module_instances(*node), block)).is_empty()
+        });
+        let calls: BTreeSet<_> = calls
+            .map(|(node, _, name)| module_address(stacks.old, node, Some(name)))
+            .collect();
+        Self {
+            resources,
+            unread_calls: comparison.compare_unread_calls(|address| calls.contains(address)),
+            ..Self::default()
+        }
+    }
+
+    /// Whether neither a resource nor a module call is edited.
+    pub fn is_empty(&self) -> bool {
+        self.resources.is_empty() && self.unread_calls.is_empty()
     }
 
     fn assess_new_resources(&mut self, version: &StackVersion) {
@@ -248,6 +295,16 @@ impl StackEdits {
 }
 
 type Resources = Versions<BTreeMap<Address, Declared>>;
+
+/// Lists both versions' resources, and tells the new version's digester which of them have moved.
+fn pair_resources(before: &StackVersion, after: &mut StackVersion) -> Resources {
+    let resources = Versions {
+        old: list_resources(before.evaluation(), |_| true),
+        new: list_resources(after.evaluation(), |_| true),
+    };
+    after.digester.old_addresses = find_moves(after.evaluation(), &resources);
+    resources
+}
 
 /// Maps the new address of each moved resource to its old one.
 fn find_moves(evaluation: &Evaluation, resources: &Resources) -> BTreeMap<Address, Address> {
@@ -301,8 +358,8 @@ impl Comparison<'_> {
     fn find_row(&self, address: &Address) -> Option<RowId> {
         let Self { before, after, .. } = self;
         after.rows.get(address).copied().or_else(|| {
-            let older = before.rows.get(address);
-            let recorded = older.map_or(address, |row| &before.plan.rows[*row].address);
+            let older = before.plan.zip(before.rows.get(address));
+            let recorded = older.map_or(address, |(plan, row)| &plan.rows[*row].address);
             after.moved_rows.get(recorded).copied()
         })
     }
@@ -310,16 +367,15 @@ impl Comparison<'_> {
     /// For a block whose instances were unknown in the old version, finds one of its rows that the
     /// apply may not keep.
     fn find_row_at_risk(&self, old: Declared) -> Option<RowId> {
-        let Self { before, after, .. } = self;
+        let (before, after) = self.before.plan.zip(self.after.plan)?;
         let older = before
-            .plan
             .rows_of_resource(old.block)
             .filter(|_| old.is_placeholder);
         older
-            .filter_map(|row| self.find_row(before.plan.rows[row].planned_address()))
+            .filter_map(|row| self.find_row(before.rows[row].planned_address()))
             .find(|row| {
                 !matches!(
-                    after.plan.rows.change(*row).action,
+                    after.rows.change(*row).action,
                     Action::Keep | Action::Update
                 )
             })
@@ -388,8 +444,8 @@ impl Comparison<'_> {
         }
         for (address, old) in resources.old {
             let row = (self.find_row(&address)).or_else(|| self.find_row_at_risk(old));
-            let action = match row {
-                Some(row) => after.plan.rows.change(row).action,
+            let action = match after.plan.zip(row) {
+                Some((plan, row)) => plan.rows.change(row).action,
                 None => judge_absence(after.evaluation(), &address, &open_blocks),
             };
             edits.push(ResourceEdit {
@@ -467,10 +523,10 @@ impl Comparison<'_> {
         edits.collect()
     }
 
-    fn compare_unread_calls(&self) -> BTreeMap<String, CallEdit> {
+    fn compare_unread_calls(&self, is_wanted: impl Fn(&str) -> bool) -> BTreeMap<String, CallEdit> {
         let new = self
             .after
-            .list_unread_calls(|node, _| self.is_reached(node));
+            .list_unread_calls(|node, address| self.is_reached(node) && is_wanted(address));
         // Match the calls by address, because the old tree may number its nodes differently.
         let old = self.before.list_unread_calls(|_, address| {
             new.get(address).is_some_and(|(_, digest)| digest.is_some())
@@ -485,7 +541,7 @@ impl Comparison<'_> {
         };
         old.iter()
             .chain(&new)
-            .filter(|(address, _)| old.get(*address) != new.get(*address))
+            .filter(|(address, _)| is_wanted(address) && old.get(*address) != new.get(*address))
             .map(|(address, (gap, _))| {
                 let [old_digest, new_digest] = [&old, &new].map(|it| it.get(address)?.1.as_ref());
                 let both = old_digest.zip(new_digest);
@@ -493,7 +549,7 @@ impl Comparison<'_> {
                     action: find_action(address),
                     gap: *gap,
                     arguments: both
-                        .map(|(old, new)| list_differences(&old.arguments, &new.arguments))
+                        .map(|(old, new)| old.list_edited_inputs(new))
                         .unwrap_or_default(),
                     has_unknown_instances: both.is_some_and(|(old, new)| {
                         old.instances.is_none() || new.instances.is_none()
@@ -576,13 +632,4 @@ fn has_known_value(stack: &StackContext, name: &str) -> bool {
             inputs.is_complete && block.is_some_and(|block| block.attribute("default").is_some())
         }
     }
-}
-
-fn list_differences(old: &ArgumentDigests, new: &ArgumentDigests) -> Vec<Box<str>> {
-    let names: BTreeSet<_> = old.keys().chain(new.keys()).collect();
-    names
-        .into_iter()
-        .filter(|name| old.get(*name) != new.get(*name))
-        .cloned()
-        .collect()
 }

@@ -14,7 +14,9 @@ use gantrycd_identity::{Address, Mode, ProviderRules};
 use gantrycd_inputs::config::{MergedBlock, provider_name};
 use gantrycd_inputs::project::{InputVariables, NodeId, ResourceId, RowId};
 
-use super::argument_digests::{ArgumentDigests, Digester, InputEdits, combine, hash};
+use super::argument_digests::{
+    ArgumentDigests, Digester, InputEdits, combine, hash, list_differences,
+};
 use crate::evaluation::{
     BlockInstance, BlockInstances, Evaluation, Instance, InstanceId, Moves, Repetition,
     ResolvedProviderBlock,
@@ -28,7 +30,8 @@ const TARGET_ARGUMENTS: [&str; 4] = ["allowed_account_ids", "endpoints", "for_ea
 
 /// One revision of a stack, prepared for comparison with another.
 pub(super) struct StackVersion<'a> {
-    pub(super) plan: &'a Stack,
+    /// `None` if only the code is compared, in which case there are no rows.
+    pub(super) plan: Option<&'a Stack>,
     /// The rows, keyed by their address after the apply.
     pub(super) rows: BTreeMap<&'a Address, RowId>,
     /// The rows that the apply moves, keyed by their address in the state.
@@ -49,12 +52,12 @@ impl<'a> StackVersion<'a> {
     pub(super) fn new(
         stack: &'a StackContext,
         inputs: &'a InputVariables,
-        plan: &'a Stack,
+        plan: Option<&'a Stack>,
         input_edits: Option<&'a InputEdits>,
     ) -> Option<Self> {
         let evaluation = Evaluation::new(stack.tree.as_ref()?, inputs, stack);
-        let rows = index_rows(plan);
-        let recorded = rows.values().map(|row| (&plan.rows[*row], *row));
+        let rows = plan.map_or_default(index_rows);
+        let recorded = (rows.values()).filter_map(|row| Some((&plan?.rows[*row], *row)));
         let moved = recorded.filter(|(row, _)| row.extras.moved_to.is_some());
         Some(Self {
             plan,
@@ -69,16 +72,16 @@ impl<'a> StackVersion<'a> {
     }
 
     pub(super) fn find_removal(&self, address: &Address) -> Option<Action> {
-        let action = self.plan.rows.change(*self.rows.get(address)?).action;
+        let action = self.plan?.rows.change(*self.rows.get(address)?).action;
         (action.removes_object() || action == Action::Forget).then_some(action)
     }
 
     /// Whether a resource's provider is configured for a different region or account than the one
     /// its existing object is in.
     pub(super) fn is_displaced(&self, address: &Address) -> bool {
-        let row = self.rows.get(address);
-        row.is_some_and(|row| {
-            self.plan.rows[*row].extras.uncertainty == Some(Uncertainty::OtherPlacement)
+        let row = self.plan.zip(self.rows.get(address));
+        row.is_some_and(|(plan, row)| {
+            plan.rows[*row].extras.uncertainty == Some(Uncertainty::OtherPlacement)
         })
     }
 
@@ -144,7 +147,7 @@ impl<'a> StackVersion<'a> {
                     let digest = is_reached(id, &address).then(|| CallDigest {
                         arguments: self.digester.digest_block(&call),
                         repetition: self.digest_instances(&call),
-                        instances: self.list_call_instances(id, block),
+                        instances: self.digest_call_instances(id, block),
                     });
                     calls.insert(address, (uncertainty.gap(), digest));
                 }
@@ -153,14 +156,27 @@ impl<'a> StackVersion<'a> {
         calls
     }
 
-    fn list_call_instances(&self, node: NodeId, call: &MergedBlock) -> Option<BTreeSet<u64>> {
+    fn digest_call_instances(
+        &self,
+        node: NodeId,
+        block: &MergedBlock,
+    ) -> Option<BTreeMap<u64, ArgumentDigests>> {
         let evaluation = self.evaluation();
-        let mut instances = BTreeSet::new();
-        for (module, path) in evaluation.module_instances(node)? {
-            let BlockInstances::Known(known) = evaluation.block_instances(module, call) else {
+        let mut instances = BTreeMap::new();
+        for (module_instance, path) in evaluation.module_instances(node)? {
+            let BlockInstances::Known(known) = evaluation.block_instances(module_instance, block)
+            else {
                 return None;
             };
-            instances.extend(known.all.iter().map(|it| hash((&path, it.key()))));
+            for repetition in known.all.iter().cloned() {
+                let address = hash((&path, repetition.key()));
+                let call = BlockInstance {
+                    block,
+                    module_instance,
+                    repetition,
+                };
+                instances.insert(address, self.digester.digest_block(&call));
+            }
         }
         Some(instances)
     }
@@ -305,17 +321,30 @@ pub(super) fn index_rows(stack: &Stack) -> BTreeMap<&Address, RowId> {
 /// Summarizes a call to a module that wasn't read, so that edits to the call can be detected.
 #[derive(PartialEq, Eq)]
 pub(super) struct CallDigest {
-    pub(super) arguments: ArgumentDigests,
+    /// The inputs of any instance.
+    arguments: ArgumentDigests,
     repetition: Option<u64>,
-    /// A hash of each instance's address, if all of them are known.
-    pub(super) instances: Option<BTreeSet<u64>>,
+    /// The inputs of each instance by a hash of its address, if all of them are known.
+    pub(super) instances: Option<BTreeMap<u64, ArgumentDigests>>,
 }
 
 impl CallDigest {
+    /// Lists the inputs that change for an instance that the `newer` version still has.
+    pub(super) fn list_edited_inputs(&self, newer: &Self) -> Vec<Box<str>> {
+        let (Some(old), Some(new)) = (&self.instances, &newer.instances) else {
+            return list_differences(&self.arguments, &newer.arguments);
+        };
+        let pairs = old
+            .iter()
+            .filter_map(|(address, old)| Some((old, new.get(address)?)));
+        let names = pairs.flat_map(|(old, new)| list_differences(old, new));
+        Vec::from_iter(BTreeSet::from_iter(names))
+    }
+
     /// Whether an instance of this call may be missing from its `newer` version.
     pub(super) fn may_lose_instances(&self, newer: &Self) -> bool {
         match (&self.instances, &newer.instances) {
-            (Some(old), Some(new)) => !old.is_subset(new),
+            (Some(old), Some(new)) => old.keys().any(|it| !new.contains_key(it)),
             _ => self.repetition != newer.repetition,
         }
     }

@@ -96,6 +96,11 @@ impl StackContext {
         }
     }
 
+    /// Creates a context for evaluating the same stack with other inputs.
+    pub fn with_input(&self, input: StackInput) -> Self {
+        Self::without_observed_types(input).with_toolchain(self.toolchain())
+    }
+
     /// Uses a previously read toolchain instead of reading it again.
     pub(crate) fn with_toolchain(self, toolchain: &Toolchain) -> Self {
         Self {

@@ -208,7 +208,19 @@ impl StackInput {
             Some(_) => is_used,
             None => is_used || self.has_all_files(),
         };
-        is_known.then_some(&*self.workspace)
+        let assumed = self.input_variables.assumed_workspace.as_deref();
+        assumed.or(is_known.then_some(&*self.workspace))
+    }
+
+    /// Whether the code mentions `terraform.workspace` or `tofu.workspace`. A mention may be in an
+    /// unused local value and prove nothing, but it is enough reason to look for other workspaces.
+    pub fn names_workspace(&self) -> bool {
+        let modules = self.tree.iter().flat_map(|tree| tree.distinct_modules());
+        modules.flat_map(|it| &it.files).any(|file| {
+            ["terraform.workspace", "tofu.workspace"]
+                .iter()
+                .any(|name| file.source().text().contains(name) && file.code().contains(name))
+        })
     }
 
     /// Returns the resource instances in the stack's state. Any that the caller unpacks are freed

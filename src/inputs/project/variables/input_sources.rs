@@ -74,6 +74,15 @@ impl InputSources {
         }
     }
 
+    pub(super) fn variable_files(&self) -> &VariableFiles {
+        &self.variable_files
+    }
+
+    /// Whether a variable file in or below `directory` couldn't be read.
+    pub fn has_unread_variables(&self, directory: &Path) -> bool {
+        self.variable_files.has_unread_below(directory)
+    }
+
     /// Whether creating or deleting the module file at `path` changes which stack the nearby
     /// `-var-file` files are attributed to.
     pub fn has_other_owner(&self, workspace: &Workspace, path: &Path) -> bool {
@@ -181,6 +190,42 @@ impl InputSources {
             address_outputs: None,
             read_values: None,
             ..old.clone()
+        }
+    }
+
+    /// Resolves the inputs of one of a stack's environments, as if `var_files` listed `files`. With
+    /// `None`, that setting stays as it is. The result has no state, since the stack's own may
+    /// belong to another environment.
+    pub fn resolve_environment(
+        &self,
+        stack: &StackInput,
+        files: Option<&[Arc<Path>]>,
+    ) -> StackInput {
+        let definition = StackDefinition {
+            var_files: files.map(Box::from).or_else(|| stack.var_files.clone()),
+            state: None,
+            published: None,
+            assumed: None,
+            ..StackDefinition::clone(stack)
+        };
+        let (module, backend) = (stack.module().map(|it| &**it), stack.backend.as_deref());
+        let mut variables = module.map_or_default(|it| self.variables(&definition, it, backend));
+        variables.assumed_workspace = stack.known_workspace().map(Box::from);
+        let settings = &self.workspace_file.at(&stack.directory).settings;
+        let known = stack.external_files.iter();
+        StackInput {
+            external_files: find_external_files(&stack.root, &stack.overlay, &variables, known),
+            completeness: Completeness::new(
+                &definition,
+                module,
+                backend,
+                &variables,
+                settings,
+                &stack.scopes,
+            ),
+            definition: Arc::new(definition),
+            input_variables: Arc::new(variables),
+            ..stack.clone()
         }
     }
 
@@ -301,7 +346,7 @@ impl InputSources {
             (Some(_), _) => {}
         }
         for path in stack.var_files.iter().flatten() {
-            match self.passed_files.get(path) {
+            match (self.passed_files.get(path)).or_else(|| self.variable_files.find(path)) {
                 Some(file) => layers.extend(VariableLayer::from_file(file)),
                 None => layers.push(VariableLayer::Unreadable),
             }

@@ -79,6 +79,8 @@ pub struct InputVariables {
     from_outputs: BTreeSet<Box<str>>,
     /// The variables whose defaults are confirmed to apply if `values` doesn't set them.
     pub used_defaults: BTreeSet<Box<str>>,
+    /// The value of `terraform.workspace` while one environment of the stack is being compared.
+    pub assumed_workspace: Option<Box<str>>,
 }
 
 impl InputVariables {
@@ -168,6 +170,7 @@ impl InputVariables {
             &self.certain_parts,
             &self.from_outputs,
             &self.used_defaults,
+            &self.assumed_workspace,
         ))
     }
 
@@ -193,6 +196,11 @@ impl InputVariables {
     /// Whether a variable takes its default, or has a value that another source might override.
     pub fn needs_confirmation(&self, name: &str) -> bool {
         self.input(name).is_none() || self.is_complete && self.overridable.contains(name)
+    }
+
+    /// Overrides a variable with a value that may be unknown.
+    pub fn set(&mut self, name: &str, value: Value) {
+        self.add_layer(VariableLayer::Values(vec![(name.into(), value)]));
     }
 
     /// Returns a copy in which the variable `name` is unknown.

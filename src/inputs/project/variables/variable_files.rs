@@ -127,6 +127,18 @@ impl VariableFiles {
         had_module.is_some_and(|had| *had != workspace.has_module_in(directory))
     }
 
+    pub(super) fn iter(&self) -> impl Iterator<Item = &Arc<ConfigFile>> {
+        self.manual
+            .values()
+            .chain(self.automatic.values().flatten())
+    }
+
+    /// Whether a file in or below `directory` couldn't be read.
+    pub(super) fn has_unread_below(&self, directory: &Path) -> bool {
+        let mut unread = self.unread.iter().chain(&self.unreadable_directories);
+        unread.any(|it| it.starts_with(directory))
+    }
+
     pub(crate) fn find(&self, path: &Path) -> Option<&Arc<ConfigFile>> {
         let automatic = self.automatic.get(path.parent()?).into_iter().flatten();
         automatic
@@ -208,7 +220,7 @@ impl VariableFiles {
     }
 }
 
-fn variable_names(file: &ConfigFile) -> Vec<Box<str>> {
+pub(super) fn variable_names(file: &ConfigFile) -> Vec<Box<str>> {
     let body = file.top_level();
     body.attributes
         .iter()

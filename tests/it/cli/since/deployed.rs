@@ -308,7 +308,6 @@ fn dependency_guessed_from_a_name_or_backend_key_warns_unless_a_second_stack_als
           name   = "shop-orders"
         }
     "#};
-    let unchecked = "information unchecked-module a";
     assert_edits(
         call,
         indoc! {r#"
@@ -318,9 +317,9 @@ fn dependency_guessed_from_a_name_or_backend_key_warns_unless_a_second_stack_als
         "#},
         &[
             ("orders", "sales", &BREAKS_READER_WARNING),
-            (call, "", &[BREAKS_READER_WARNING[0], unchecked]),
+            (call, "", &BREAKS_READER_WARNING),
             // Renaming the call keeps that argument.
-            ("\"q\"", "\"queue\"", &[unchecked]),
+            ("\"q\"", "\"queue\"", &NOTHING),
         ],
     );
 

@@ -156,6 +156,9 @@ fn table_that_moves_into_a_module_under_the_same_name_is_kept_with_a_moved_block
         }
         let moved = format!("moved {{\n  from = aws_dynamodb_table.orders\n  to = {to}\n}}\n");
         repository.write("a/moved.tf", moved);
+        // The module only has the table in production.
+        assert_verdict(&repository, &LOSS);
+        repository.edit("modules/table/main.tf", UNKNOWN_COUNT, "count = 1");
         assert_verdict(&repository, if is_same { &NOTHING } else { &LOSS });
     }
 }
@@ -403,7 +406,7 @@ fn undecided_edit_only_gets_a_line_if_it_may_reach_a_store() {
     let repeated = |resource_type: &str| {
         formatdoc! {r#"
         resource "{resource_type}" "each" {{
-          for_each = {{ prod = {{ one = 1 }} }}[var.env]
+          for_each = {{ prod = {{ one = 1 }} }}[title(var.env)]
           name     = each.key
         }}
     "#}
@@ -422,7 +425,7 @@ fn undecided_edit_only_gets_a_line_if_it_may_reach_a_store() {
 }
 
 #[test]
-fn unclaimed_variable_file_that_may_rename_a_table_gets_a_line() {
+fn variable_file_only_gets_a_line_if_it_may_rename_a_table_but_is_not_compared() {
     let code = [EMPTY_BACKEND, VARIABLES, &table("${var.env}", "")].concat();
     let values = "env = \"orders\"\nstage = \"small\"\n";
     let repository = commit_files(&[
@@ -430,10 +433,20 @@ fn unclaimed_variable_file_that_may_rename_a_table_gets_a_line() {
         ("a/envs/dev.tfvars", values),
         ("a/envs/prod.tfvars", values),
     ]);
-    for (old, has_line) in [("orders", true), ("small", false)] {
-        repository.edit("a/envs/prod.tfvars", old, "other");
+    // The stack declares too few of these variables for the file to be one of its environments.
+    let foreign = format!("{values}x = 1\ny = 2\nz = 3\n");
+    repository.write("a/envs/other.tfvars", foreign);
+    repository.commit();
+    for (name, old, has_line, verdict) in [
+        ("prod", "orders", false, &LOSS[..]),
+        ("prod", "small", false, &NOTHING),
+        ("other", "orders", true, &NOTHING),
+        ("other", "small", false, &NOTHING),
+    ] {
+        repository.edit(&format!("a/envs/{name}.tfvars"), old, "other");
         let report = repository.run("check --since=HEAD").out;
         assert_eq!(report.contains("may lose data"), has_line, "{report}");
+        assert_verdict(&repository, verdict);
         repository.git("checkout .");
     }
 }
@@ -449,5 +462,58 @@ fn deleted_stacks_files_and_skipped_directories_are_accounted_for() {
         let report = repository.run("check --since=HEAD").out;
         assert!(report.contains(&format!("deletes {subject}")), "{report}");
         repository.git("checkout .");
+    }
+}
+
+#[test]
+fn accepted_loss_lists_every_environment_that_suffers_it() {
+    let old = table("${{ dev = \"a\", prod = \"b\", qa = \"c\" }[var.env]}", "");
+    let repository = change(
+        &old,
+        &old.replace("\"a\"", "\"x\"").replace("\"b\"", "\"y\""),
+    );
+    assert_verdict(&repository, &LOSS);
+    let comment = "# gantrycd-ls: allow data-loss a/aws_dynamodb_table.orders name\n";
+    repository.write("a/accepted.tf", comment);
+    let report = super::json(&repository.run("check --since=HEAD --format=json"));
+    assert_eq!(
+        report["accepted"][0]["environments"],
+        serde_json::json!(["dev", "prod"])
+    );
+    let report = repository.run("check --since=HEAD").out;
+    assert!(report.contains("`dev` or `prod`"), "{report}");
+}
+
+#[test]
+fn state_only_clears_a_loss_in_another_environment_by_having_the_new_name() {
+    let code = |name: &str| {
+        let table = table(
+            &format!("${{{{ dev = \"a\", prod = {name:?} }}[var.env]}}"),
+            "",
+        );
+        format!("variable \"env\" {{ default = \"dev\" }}\n{table}")
+    };
+    for (recorded, edited, expected) in [
+        ("a", "y", &LOSS[..]),
+        ("b", "y", &LOSS),
+        ("y", "y", &NOTHING),
+        // The state is that of `dev`, which has always had this name.
+        ("a", "a", &LOSS),
+    ] {
+        let arn = format!("arn:aws:dynamodb:eu-west-1:111122223333:table/{recorded}");
+        let attributes = serde_json::json!({ "arn": arn, "id": recorded, "name": recorded });
+        let state = serde_json::json!({ "version": 4, "serial": 1, "resources": [{
+            "mode": "managed",
+            "type": "aws_dynamodb_table",
+            "name": "orders",
+            "provider": "provider[\"registry.terraform.io/hashicorp/aws\"]",
+            "instances": [{ "attributes": attributes }],
+        }] });
+        let repository = commit_files(&[
+            ("a/main.tf", &(code("b") + PROVIDER)),
+            ("a/terraform.tfstate", &state.to_string()),
+        ]);
+        repository.write("a/main.tf", code(edited) + PROVIDER);
+        assert_verdict(&repository, expected);
     }
 }

@@ -169,12 +169,12 @@ fn backend_config_file_of_no_known_stack_is_named_when_edited_but_only_counted_w
 #[test]
 fn following_the_next_step_for_an_unlinked_variable_file_gets_its_edit_checked() {
     let topic = TOPIC.replace(r#"= "sales""#, "= var.name") + "variable \"name\" {}\n";
-    // `init` can assign a lone `common.tfvars`, but not one of two files for environments.
+    // `init` can assign a lone `common.tfvars`, but not one of two files with unusual names.
     for (files, step) in [
         (&["a/common.tfvars"][..], "run `gantrycd-ls init`"),
         (
-            &["a/dev.tfvars", "a/prod.tfvars"],
-            "if you pass `a/dev.tfvars`",
+            &["a/large.tfvars", "a/small.tfvars"],
+            "if you pass `a/large.tfvars`",
         ),
     ] {
         let repository = Repository::new(&[("a", &topic), ("b", TOPIC_LOOKUP)]);
@@ -189,7 +189,7 @@ fn following_the_next_step_for_an_unlinked_variable_file_gets_its_edit_checked()
         if files.len() == 1 {
             repository.run("init");
         } else {
-            let settings = r#"stack "a" { var_files = ["dev.tfvars"] }"#;
+            let settings = r#"stack "a" { var_files = ["large.tfvars"] }"#;
             repository.write("gantrycd.hcl", settings);
         }
         let report = repository.run("check --since=HEAD").out;
@@ -629,8 +629,8 @@ fn edit_is_listed_as_not_checked_only_if_it_can_change_an_unknown_bucket_name_or
           loop  = local.loop.next
         }
         resource "aws_s3_bucket" "b" {
-          count         = contains(["dev", "prod"], var.env) ? 1 : 0
-          bucket        = "${local.sites[var.env].name}-${upper(var.other)}${local.loop}"
+          count         = contains(["dev", "prod"], title(var.env)) ? 1 : 0
+          bucket        = "${local.sites[title(var.env)].name}-${upper(var.other)}${local.loop}"
           force_destroy = local.sites[var.env].days > 7
         }
         module "m" {
@@ -653,7 +653,7 @@ fn edit_is_listed_as_not_checked_only_if_it_can_change_an_unknown_bucket_name_or
         (r#""dev", "prod""#, "\"dev\"", bucket),
         // These may change the bucket's name.
         ("\"shop\"", "\"store\"", bucket),
-        ("[var.env].name", "[var.other].name", bucket),
+        ("var.env)].name", "var.other)].name", bucket),
         ("upper(", "lower(", bucket),
         ("upper(var.other)", "upper(var.env)", bucket),
         // The resource is renamed without a `moved` block, and its old address gets a warning.

@@ -67,30 +67,49 @@ fn init_guesses_terraform_workspace_names_from_tfvars_file_names() {
 }
 
 #[test]
-fn init_does_not_guess_workspaces_from_tfvars_without_other_evidence_of_workspaces() {
+fn init_only_guesses_workspaces_from_unusually_named_tfvars_with_other_evidence_of_workspaces() {
     let files = indoc! {"
         a/ backend(bucket, key) variables(v)
         b/ backend(bucket, key)
-        a/dev.tfvars sets(v)
-        a/prod.tfvars sets(v)
+        a/blue.tfvars sets(v)
+        a/green.tfvars sets(v)
     "};
     let makefile = "apply:\n\tterraform workspace select $(ENV)\n";
     // A Makefile at the root is evidence that `a` uses workspaces.
     check(
         &format!("{files}#- Makefile\n{makefile}"),
         &[
-            "a { workspaces = [dev, prod] var_files = [*.tfvars] }",
+            "a { workspaces = [blue, green] var_files = [*.tfvars] }",
             GUESS,
         ],
     );
     let unclear = "question for a: It's unclear which stacks use these variable files: \
-        dev.tfvars, prod.tfvars";
+        blue.tfvars, green.tfvars";
     // A Makefile in the directory of `b` says nothing about `a`.
     check(&format!("{files}#- b/Makefile\n{makefile}"), &[unclear]);
-    // `a` uses workspaces, but its `default` workspace has state. `dev.tfvars` or `prod.tfvars` may
-    // belong to that one, so their names aren't proposed as workspaces.
+    // `a` uses workspaces, but its `default` workspace has state. Either file may belong to that
+    // one, so their names aren't proposed as workspaces.
     let state = "#- a/terraform.tfstate\ndata.aws_s3_bucket.b arn=arn:aws:s3:::b\n";
     check(&format!("{files}{USES_WORKSPACE}{state}"), &[unclear]);
+}
+
+#[test]
+fn init_guesses_workspaces_from_files_for_dev_and_prod_except_those_of_a_nested_stack() {
+    check(
+        indoc! {"
+            a/ backend(bucket, key) variables(v)
+            a/gke/ backend(bucket, key) variables(v)
+            a/env/dev.tfvars sets(v)
+            a/env/dev-gke.tfvars sets(v)
+            a/env/prod.tfvars sets(v)
+        "},
+        &[
+            "a { workspaces = [dev, prod] var_files = [env/*.tfvars] }",
+            "question for a/gke: It's unclear which stacks use these variable files: \
+             ../env/dev-gke.tfvars, ../env/dev.tfvars, ../env/prod.tfvars",
+            GUESS,
+        ],
+    );
 }
 
 #[test]

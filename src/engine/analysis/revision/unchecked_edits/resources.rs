@@ -213,7 +213,7 @@ fn has_no_data(stack: &Stack, edit: &ResourceEdit) -> bool {
 
 /// Lists the edited arguments that may force replacement. Without a table for the provider, we
 /// assume that a new name may do so.
-pub(super) fn list_replacement_causes(edit: &ResourceEdit) -> Vec<Box<str>> {
+pub(crate) fn list_replacement_causes(edit: &ResourceEdit) -> Vec<Box<str>> {
     let resource_type = &edit.address.resource_type;
     if edit.action != Action::Update || ReplacementTable::for_type(resource_type).is_some() {
         return edit.replacing_arguments.clone();

@@ -25,6 +25,8 @@ pub enum Investigate {
     WhoseState {
         has_state: bool,
     },
+    /// Download the modules of the base revision with this name, to see what a deleted one holds.
+    ModuleContents(String),
     Merge(String),
     /// No edit causes the replacement, so there is nothing to revert.
     Requested,
@@ -99,6 +101,8 @@ impl Investigate {
                 }
                 help.then(Command::manual(codes::SHARED_STATE))
             }
+            Self::ModuleContents(base) => Phrase::from(Command::download(["--since", base]))
+                .then(" to see what the module holds"),
             Self::Merge(base) => format!("merge {base} before you apply").into(),
             Self::Requested => "if the object works, `untaint` it or drop `-replace`".into(),
             Self::OldSubmodule(path) => {

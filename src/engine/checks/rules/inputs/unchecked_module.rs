@@ -2,7 +2,8 @@
 //! downloaded.
 //!
 //! Either edit can destroy data, or an object that another stack depends on. The editor and
-//! `check --since` need the module's old and new versions to detect that.
+//! `check --since` need the module's old and new versions to detect that. Deleting a module that
+//! looks like a database, bucket or queue is reported as [`data-loss`](data-loss.md) instead.
 //!
 //! # Example
 //!
@@ -36,7 +37,8 @@
 use std::collections::BTreeMap;
 
 use gantrycd_analysis::{
-    OlderSnapshot, Snapshot, has_current_state, list_edits, locate_deletion, locate_edit,
+    OlderSnapshot, Snapshot, code_losses, has_current_state, list_edits, locate_deletion,
+    locate_edit,
 };
 use gantrycd_base::cache::Digest;
 use gantrycd_base::text::quote;
@@ -49,6 +51,7 @@ use gantrycd_plan::causes::may_be_kept;
 use gantrycd_plan::{GapReason, LazyStack};
 
 use crate::model::causes::DeletedBlock;
+use crate::model::steps::{Investigate, Step};
 use crate::model::{Check, CheckScope, Command, Finding, Severity, no_fixes};
 
 pub(crate) const CHECK: Check = Check {
@@ -61,8 +64,13 @@ pub(crate) const CHECK: Check = Check {
 };
 
 impl Finding {
+    /// Whether the finding asks for a module to be downloaded.
     pub fn is_unchecked_module(&self) -> bool {
         self.code == CHECK.code
+            || matches!(
+                self.text.step(),
+                Some(Step::Investigate(Investigate::ModuleContents(_)))
+            )
     }
 }
 
@@ -137,8 +145,8 @@ fn check_call(snapshot: &Snapshot, base: &str, old: &Call, new: &Call) -> Option
     Some(finding)
 }
 
-/// Reports a deleted call to a module that we couldn't read, unless the state shows what it contains
-/// or a `moved` or `removed` block may keep its objects.
+/// Reports a deleted call to a module that we couldn't read, unless the state shows what it
+/// contains, a `moved` or `removed` block may keep its objects, or `data-loss` reports it.
 fn check_deletion(
     snapshot: &Snapshot,
     base: &str,
@@ -149,7 +157,9 @@ fn check_deletion(
     // Any address inside a module call shows whether a block covers the whole call.
     let inside = Address::parse(&format!("{module}.any.any"))?;
     let deleted = DeletedBlock::find(stack, &inside).filter(|it| &*it.header[0] == "module")?;
+    let mut losses = code_losses(snapshot).get(&stack.id).into_iter().flatten();
     if stack.plan.is_some()
+        || losses.any(|it| it.includes(&inside))
         || has_current_state(snapshot, stack)
         || !stack.completeness.predicts_identities()
         || may_be_kept(&stack.evaluation_context(), &inside)

@@ -1,20 +1,21 @@
 //! You have edited a variable file that no stack is known to use, so the edit isn't checked.
 //!
-//! Terraform only reads such a file if you pass it with `-var-file`, and gantrycd-ls doesn't guess which
-//! stack receives it. This note only appears in the editor. `check --since` counts the edit as
-//! [not checked](../guide/reports.md#what-was-not-checked) instead.
+//! Terraform only reads such a file if you pass it with `-var-file`. This note only appears in the
+//! editor, and not for a file that is
+//! [checked for data loss](../guide/reports.md#several-environments). `check --since` counts the
+//! edit as [not checked](../guide/reports.md#what-was-not-checked) instead.
 //!
 //! # Example
 //!
-//! Changing this value replaces the bucket, but no warning can tell you who depends on it.
+//! Changing this value replaces the role, but no warning can tell you who depends on it.
 //!
 //! ```hcl
 //! #- store/main.tf
 //! provider "aws" {}
-//! variable "bucket" {}
-//! resource "aws_s3_bucket" "files" { bucket = var.bucket }
+//! variable "role" {}
+//! resource "aws_iam_role" "shop" { name = var.role }
 //! #- store/prod.tfvars
-//! bucket = "shop-live"
+//! role = "shop-live"
 //! ```
 //!
 //! # Fixed
@@ -28,7 +29,7 @@
 //! }
 //! ```
 
-use gantrycd_analysis::Snapshot;
+use gantrycd_analysis::{Snapshot, is_environment_file};
 use gantrycd_base::files::file_name;
 use gantrycd_inputs::config::is_variables_file;
 
@@ -49,6 +50,7 @@ fn check(snapshot: &Snapshot) -> Vec<Finding> {
                 .stacks
                 .iter_lazy()
                 .any(|it| it.takes_values_from(&file.path))
+            && !(snapshot.has_base() && is_environment_file(snapshot, &file.path))
     });
     let edits = unused.filter_map(|file| snapshot.first_edited_line(&file.path));
     let findings = edits.map(|location| {

@@ -3,8 +3,8 @@
 //! A replacement table or queue starts empty, and a replacement key can't decrypt existing data.
 //! This matters even with only one stack. [Resource types](../reference/types.md#types-that-hold-data)
 //! lists what counts. The editor and `check --since` also report a loss that
-//! [depends on an unknown value](../guide/reports.md#when-a-loss-is-in-doubt), and say what they
-//! assume.
+//! [depends on an unknown value](../guide/reports.md#when-a-loss-is-in-doubt) or only affects
+//! [one environment](../guide/reports.md#several-environments), and say what they assume.
 //!
 //! If you intend the loss, [accept it with a comment](../guide/reports.md#accept-a-loss). Losing
 //! something that is easier to replace, such as a machine's boot disk or an IP address, is only a

@@ -12,7 +12,7 @@ use gantrycd_identity::{Address, InstanceKey};
 use gantrycd_inputs::config::{MergedBlock, MissingFiles, Module};
 use gantrycd_inputs::project::{NodeId, StackTool};
 
-use super::{Comparison, LossCause, with_calls};
+use super::{Comparison, LossCause, is_call, with_calls};
 use crate::evaluation::{BlockInstance, BlockInstances, Evaluation, Repetition};
 use crate::predict::{find_removed_block, removed_block_destroys};
 
@@ -71,7 +71,7 @@ impl<'a> Comparison<'a> {
 
     /// Whether every module on the way to `address` was read, as far as the calls still exist. Files
     /// that a Terragrunt hook may generate don't matter, unless the edit adds that possibility.
-    fn has_read_modules_of(&self, address: &Address) -> bool {
+    pub(super) fn has_read_modules_of(&self, address: &Address) -> bool {
         let (before, after) = (&self.before.evaluation, &self.after.evaluation);
         let was_partial = before.tree.root_module().missing_files.is_some();
         let is_read = |module: &Module| {
@@ -101,7 +101,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// Whether the block of `new`, or one of its module calls, lacks the key that `target` needs.
-    fn is_excluded(
+    pub(super) fn is_excluded(
         &self,
         old: &BlockInstance<'a>,
         new: &BlockInstance<'a>,
@@ -124,7 +124,7 @@ impl<'a> Comparison<'a> {
                 (None, None) if has_unknown_keys => NeededKey::AnyOf(Keys::of(block.block)),
                 (key, _) => NeededKey::Exact(key.as_ref()),
             };
-            needed.is_missing_from(after, &block, depth > 0)
+            needed.is_missing_from(after, &block, depth > 0 || is_call(target))
         })
     }
 }

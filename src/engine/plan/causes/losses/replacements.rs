@@ -17,13 +17,15 @@ use gantrycd_identity::naming::is_name_argument;
 use gantrycd_identity::replacement::{
     ArgumentChange, ArgumentTrait, ComparedArgument, ReplacementTable,
 };
-use gantrycd_identity::{Address, InstanceKey, Mode, PlacementPart, ProviderRules, ResourceType};
+use gantrycd_identity::{
+    Address, InstanceKey, Mode, PlacementPart, ProviderRules, ResourceType, StateRow,
+};
 use gantrycd_language::eval::{PartialText, has_holes};
 
-use super::Comparison;
+use super::{Comparison, Loss, LossCause};
 use crate::causes::argument_digests::{Digester, WrittenText};
 use crate::evaluation::{BlockInstance, Evaluation, PlannedObject};
-use crate::model::TRIGGER;
+use crate::model::{StackContext, TRIGGER};
 
 /// How many replaced objects to follow from one argument, which also ends a cycle among them.
 const MAX_CASCADE: usize = 4;
@@ -211,6 +213,20 @@ impl<'a> Comparison<'a> {
                     .find_replacing_argument(address, blocks, depth + 1)
                     .is_some()
     }
+}
+
+/// Whether `loss` is caused by a new name, and `stack` configures the name that `record` has.
+pub fn has_recorded_name(stack: &StackContext, loss: &Loss, record: &StateRow) -> bool {
+    let (LossCause::Replaced(path), Some(tree)) = (&loss.cause, &stack.tree) else {
+        return false;
+    };
+    let evaluation = Evaluation::new(tree, &stack.input_variables, stack);
+    let resource = evaluation.resource_at(&record.address);
+    is_name(&record.address.resource_type, path)
+        && resource.is_some_and(|resource| {
+            let mut arguments = evaluation.compare_arguments(&resource, record);
+            arguments.any(|it| it.path == *path && it.is_confirmed)
+        })
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -15,24 +15,26 @@ use std::sync::Arc;
 
 use gantrycd_analysis::{
     Snapshot, SourceLosses, code_losses, find_source_losses, has_current_state, locate_deletion,
-    name_loss,
+    locate_former_text, name_loss,
 };
-use gantrycd_base::text::quote;
+use gantrycd_base::text::{quote, quote_briefly};
 use gantrycd_identity::template::split_path;
-use gantrycd_identity::{ResourceType, object_noun};
+use gantrycd_identity::{Address, ResourceType, object_noun};
 use gantrycd_inputs::project::is_editable;
 use gantrycd_language::eval::Location;
-use gantrycd_plan::causes::{Likelihood, Loss, LossCause, LossDoubt};
+use gantrycd_plan::causes::{
+    EditedValue, EnvironmentLabel, Likelihood, Loss, LossCause, LossDoubt,
+};
 use gantrycd_plan::{DELETE, LazyStack};
 
-use super::{start_finding, with_content};
+use super::{CHECK, start_finding, with_content};
 use crate::evidence::defaults::assume_defaults;
 use crate::evidence::sites::add_known_site;
 use crate::fixes::keep_fix::advise_move;
 use crate::model::Finding;
 use crate::model::causes::{ChangeVerb, DeletedBlock, Impact, NamedChange};
 use crate::model::notes::describe_assumed_apply;
-use crate::model::steps::{Revision, Step, Target};
+use crate::model::steps::{Investigate, Revision, Step, Target};
 
 pub(super) fn check(snapshot: &Snapshot) -> Vec<Finding> {
     let mut findings = Vec::new();
@@ -70,14 +72,23 @@ fn finding(
     let change = name_change(snapshot, code, loss);
     let location = change.location.clone()?;
     let label = format!(
-        "{} {}s {}, because {}",
+        "{} {}s {}{}, because {}",
         stack.id,
         change.verb.infinitive(),
         change.name,
+        (change.environments.as_ref()).map_or_default(|it| format!(" {it}")),
         change.reason.as_ref()?
     );
     let is_replaced = change.verb == ChangeVerb::Replace;
-    let mut finding = start_finding(location, &loss.address.resource_type, is_replaced)
+    let finding = if loss.is_call() {
+        CHECK.finding(
+            location,
+            "The next apply destroys a module that seems to hold data",
+        )
+    } else {
+        start_finding(location, &loss.address.resource_type, is_replaced)
+    };
+    let mut finding = finding
         .with_label(label)
         .with_step(advise(snapshot, stack, loss));
     finding.parties = vec![stack.id.into()];
@@ -119,10 +130,18 @@ fn name_change(snapshot: &Snapshot, stack: &LazyStack, loss: &Loss) -> NamedChan
         snapshot.shown_location(stack, id.module_node, location)
     };
     let header = block.and_then(|(_, it)| show(it.base().header_location()));
+    // An address inside a module call leads to that call.
+    let inside =
+        Address::parse(&format!("{}.any.any", loss.new_address)).filter(|_| loss.is_call());
+    let header = header.or_else(|| locate_call(snapshot, stack, &loss.new_address));
     let destroyed = |reason: &str, location: Option<Location>| NamedChange {
         verb: ChangeVerb::Destroy,
         noun: object_noun(&loss.address.resource_type).into(),
         name: quote(&loss.address).into(),
+        environments: loss.doubts.iter().find_map(|it| match it {
+            LossDoubt::Environments(labels) => Some(EnvironmentLabel::describe(labels)),
+            _ => None,
+        }),
         reason: Some(reason.to_owned()),
         location: location.or_else(|| Some(snapshot.written_location(stack.location()?))),
         argument: None,
@@ -132,7 +151,7 @@ fn name_change(snapshot: &Snapshot, stack: &LazyStack, loss: &Loss) -> NamedChan
     };
     match &loss.cause {
         LossCause::Undeclared(missing_move) => {
-            let deleted = DeletedBlock::find(stack, &loss.new_address);
+            let deleted = DeletedBlock::find(stack, inside.as_ref().unwrap_or(&loss.new_address));
             let line = (deleted.as_ref())
                 .and_then(|it| locate_deletion(snapshot, &it.directory, &it.header))
                 .filter(|it| snapshot.file(&it.path).is_some());
@@ -155,6 +174,13 @@ fn name_change(snapshot: &Snapshot, stack: &LazyStack, loss: &Loss) -> NamedChan
     }
 }
 
+/// Locates the `module` block at `address`.
+fn locate_call(snapshot: &Snapshot, stack: &LazyStack, address: &Address) -> Option<Location> {
+    let node = stack.tree.as_ref()?.find(&address.module)?;
+    let call = stack.node_module(node).calls.get(&address.name)?;
+    snapshot.shown_location(stack, node, call.base().header_location())
+}
+
 /// Records the change, and the places outside its block whose edit may have caused it.
 fn add_causes(
     snapshot: &Snapshot,
@@ -173,7 +199,11 @@ fn add_causes(
     });
     let unit = stack.unit.iter().map(|it| it.location.clone());
     let calls = stack.module_call_locations(&loss.new_address);
-    for source in loss.sources.iter().cloned().chain(calls).chain(unit) {
+    let values = loss.edited_values.iter().filter_map(|it| match it {
+        EditedValue::Removed(old) => locate_former_text(snapshot, old),
+        EditedValue::Set(new) => Some(new.clone()),
+    });
+    for source in values.chain(loss.sources.clone()).chain(calls).chain(unit) {
         let Location { path, span } = snapshot.written_location(source);
         if let Some(file) = snapshot.file(&path).filter(|_| is_editable(&path)) {
             // No state confirms these locations, so one is only blamed if it was edited.
@@ -189,6 +219,10 @@ fn add_causes(
 
 fn add_doubt(snapshot: &Snapshot, doubt: &LossDoubt, finding: &mut Finding) {
     let caveat = match doubt {
+        LossDoubt::Environments(labels) => describe_assumed_environments(snapshot, labels),
+        LossDoubt::UnreadModule { .. } => {
+            "this goes by the module's name and source, since its code isn't available".to_owned()
+        }
         LossDoubt::UnknownInstances => {
             "this assumes that an instance exists, since `count` or `for_each` is unknown"
                 .to_owned()
@@ -205,7 +239,31 @@ fn add_doubt(snapshot: &Snapshot, doubt: &LossDoubt, finding: &mut Finding) {
     finding.text.add_caveat(caveat);
 }
 
+fn describe_assumed_environments(snapshot: &Snapshot, labels: &[EnvironmentLabel]) -> String {
+    let files = labels.iter().filter_map(|it| match it {
+        EnvironmentLabel::File { path, .. } => Some(snapshot.relative(path)),
+        EnvironmentLabel::Value(..) | EnvironmentLabel::OtherValue(..) => None,
+    });
+    let inputs = match labels.first() {
+        Some(EnvironmentLabel::Value(input, _)) => {
+            let named = labels
+                .iter()
+                .filter(|it| matches!(it, EnvironmentLabel::Value(..)));
+            let names: Vec<_> = named.map(EnvironmentLabel::name).collect();
+            format!("`{input}` set to {}", quote_briefly(names.len(), names))
+        }
+        Some(EnvironmentLabel::OtherValue(input, _)) => format!("another value of `{input}` too"),
+        Some(EnvironmentLabel::File { .. }) | None => quote_briefly(labels.len(), files),
+    };
+    format!("this assumes that the stack is applied with {inputs}")
+}
+
 fn advise(snapshot: &Snapshot, stack: &LazyStack, loss: &Loss) -> Step {
+    if (loss.doubts).contains(&LossDoubt::UnreadModule { can_download: true })
+        && let Some(base) = snapshot.base_of(stack.id)
+    {
+        return Investigate::ModuleContents(base.to_owned()).into();
+    }
     let revision = match &loss.cause {
         LossCause::Undeclared(Some(missing))
             if let Some(step) = advise_move(snapshot, stack, missing) =>
