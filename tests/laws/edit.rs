@@ -110,6 +110,15 @@ impl Edit {
         Some(Self::write(case, |_, _, _| {})?.without_states())
     }
 
+    /// Writes a case that provides its base revision, whether or not it has state.
+    pub fn as_written(case: &Case) -> Self {
+        let fixture = case.write_without_plans();
+        Self {
+            base_files: find_older_files(case, &fixture, &fixture.snapshot()),
+            fixture,
+        }
+    }
+
     /// Like [`Self::new`], but calls `set_up` instead of declaring the stacks.
     pub fn write(case: &Case, set_up: fn(&Case, &Fixture, &Snapshot)) -> Option<Self> {
         let fixture = case.write_without_plans();

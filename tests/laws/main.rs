@@ -16,6 +16,7 @@ mod doubts;
 mod edit;
 mod editor_laws;
 mod editor_view;
+mod environments_law;
 mod evidence_laws;
 mod failures;
 mod filter_law;

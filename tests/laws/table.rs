@@ -5,10 +5,10 @@
 use super::law::Group::{Edit, Other, View};
 use super::law::Law;
 use super::{
-    advice_law, allow_law, deployed_advice, deployed_laws, editor_laws, evidence_laws, filter_law,
-    followed_law, id_form_law, limit_law, link_laws, listed_law, loss_laws, owner_laws, remedy_law,
-    same_name_laws, scratch_law, secret_laws, spelling_laws, surface_law, twin_law, typing_law,
-    unrelated_edit_law, verdict_laws, version_law, view_laws,
+    advice_law, allow_law, deployed_advice, deployed_laws, editor_laws, environments_law,
+    evidence_laws, filter_law, followed_law, id_form_law, limit_law, link_laws, listed_law,
+    loss_laws, owner_laws, remedy_law, same_name_laws, scratch_law, secret_laws, spelling_laws,
+    surface_law, twin_law, typing_law, unrelated_edit_law, verdict_laws, version_law, view_laws,
 };
 
 /// The arguments of `Law::new` are:
@@ -47,6 +47,7 @@ pub const LAWS: &[Law] = &[
     Law::new(Edit, "proof", 100, editor_laws::assumed_state_never_downgrades_a_finding),
     Law::new(Edit, "allow", 150, allow_law::allow_comment_above_the_reported_line_suppresses_the_problem),
     Law::new(Edit, "loss", 40, loss_laws::loss_of_data_fails_the_check_in_every_view),
+    Law::new(Edit, "environments", 40, environments_law::undeclared_environments_lose_the_same_data),
     Law::new(Edit, "twin", 40, twin_law::respelling_a_name_loses_no_data),
     Law::new(Edit, "version", 200, version_law::edit_gets_the_same_verdict_on_every_provider_version),
     Law::new(Edit, "accept", 30, loss_laws::following_the_report_accepts_a_loss_until_it_is_applied),
