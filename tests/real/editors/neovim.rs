@@ -263,7 +263,7 @@ fn edits_that_destroy_or_take_over_an_object_another_stack_needs_are_reported_wh
 fn quick_fix_accepts_a_deleted_file_module_call_or_key() {
     let workspace = Example::empty();
     let table = r#"resource "aws_dynamodb_table" "t" { name = "orders" }"#;
-    for stack in ["file", "call", "key"] {
+    for stack in ["file", "call", "key", "app"] {
         let backend = format!("terraform {{\n  backend \"gcs\" {{ bucket = {stack:?} }}\n}}\n");
         workspace.write(&format!("{stack}/main.tf"), backend);
     }
@@ -280,6 +280,12 @@ fn quick_fix_accepts_a_deleted_file_module_call_or_key() {
         }
     "#};
     workspace.write("key/data.tf", tables);
+    let by_variable = tables.replace(r#"["eu", "us"]"#, "var.tables");
+    workspace.write("app/data.tf", by_variable + "variable \"tables\" {}\n");
+    for name in ["dev", "prod"] {
+        let values = format!("tables = [\n  \"{name}-a\",\n  \"{name}-b\",\n]\n");
+        workspace.write(&format!("app/envs/{name}.tfvars"), values);
+    }
     git::run(workspace.root(), "init --initial-branch=main");
     git::commit_all(workspace.root());
     workspace.remove("file/data.tf");

@@ -1,5 +1,5 @@
 -- Tests that the quick fix accepts a loss whose block is gone. The stack `file` has lost a file since the last commit,
--- and the scenario deletes a module call in `call` and a `for_each` key in `key`.
+-- and the scenario deletes a module call in `call` and a `for_each` key in `key` and in a variable file of `app`.
 local editor = dofile(vim.env.GANTRYCD_SCENARIOS .. '/editor.lua')
 
 local function find_losses()
@@ -32,4 +32,11 @@ editor.run(function()
   editor.open('key/data.tf')
   vim.cmd('%substitute/, "us"//')
   accept('key/aws_dynamodb_table.t["us"] delete')
+
+  editor.open('app/envs/prod.tfvars', 'terraform-vars')
+  vim.cmd('3delete')
+  editor.becomes(count_losses, 1, 'the losses before saving')
+  assert(find_losses()[1].message:find('in environment `prod`', 1, true), find_losses()[1].message)
+  editor.equal(#vim.diagnostic.get(0), 1, 'the diagnostics in the variable file')
+  accept('app/aws_dynamodb_table.t["prod-b"] delete')
 end)
