@@ -65,12 +65,12 @@ impl Choice {
             Input::Variable(name) => !stacks.old.module()?.variables.contains(name),
             Input::Workspace => !stacks.old.names_workspace(),
         };
-        let is_known = [stacks.old, stacks.new].iter().any(|it| match &input {
+        let is_given = [stacks.old, stacks.new].iter().any(|it| match &input {
             Input::Variable(name) => is_known(it, name),
             Input::Workspace => it.known_workspace().is_some(),
         });
-        let mut all = old.all.union(&new.all);
-        if is_known || is_new && defaults.new.is_some() || all.clone().all(|it| is_switch(it)) {
+        let all = old.all.union(&new.all);
+        if is_given || is_new && defaults.new.is_some() || all.clone().all(|it| is_switch(it)) {
             return None;
         }
         let is_allowed = |value: &&Arc<str>| {
@@ -81,9 +81,8 @@ impl Choice {
             new.keys.contains(value) && !old.all.contains(value) && (is_new || !old.keys.is_empty())
                 || old.keys.contains(value) && !new.all.contains(value) && !new.keys.is_empty()
         };
-        let (skipped, named): (BTreeSet<_>, BTreeSet<_>) =
-            (all.by_ref().filter(is_allowed).cloned())
-                .partition(|it| is_switch(it) || is_added_or_retired(it));
+        let (skipped, named): (BTreeSet<_>, BTreeSet<_>) = (all.filter(is_allowed).cloned())
+            .partition(|it| is_switch(it) || is_added_or_retired(it));
         let rest = match defaults {
             _ if old.allowed.is_some() || new.allowed.is_some() => {
                 if skipped.is_empty() {
